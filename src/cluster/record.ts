@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { readdir, rm, stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterNamePattern } from '../config/names.ts';
 import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../config/types.ts';
@@ -10,6 +10,7 @@ import { type StatePaths, statePaths } from '../runtime/paths.ts';
 import { type Build, describeBuild, thisBuild } from '../support/build.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
 import { makeFolder, readTextIfExists, writeFileAtomic } from '../support/files.ts';
+import { removeTree } from '../support/remove-tree.ts';
 import { useServicesOf } from './credentials.ts';
 import type { ClusterOwner } from './owner.ts';
 
@@ -95,7 +96,7 @@ export function createRecords(env: Readonly<Record<string, string | undefined>>)
     },
     async remove(name) {
       try {
-        await rm(paths.cluster(name).folder, { recursive: true, force: true, maxRetries: 3 });
+        await removeTree(paths.cluster(name).folder);
       } catch (error) {
         throw stateError(error, paths.cluster(name).folder);
       }

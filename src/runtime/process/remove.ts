@@ -3,6 +3,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/process.ts';
+import { removeTree } from '../../support/remove-tree.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { fileError, removeIfEmpty } from '../places/file-error.ts';
 import { releaseSite } from '../places/reserve.ts';
@@ -78,8 +79,4 @@ async function removeButData(node: NodePaths): Promise<void> {
   } catch {
     // It contains the data.
   }
-}
-
-async function removeTree(path: string): Promise<void> {
-  await rm(path, { recursive: true, force: true, maxRetries: 3, retryDelay: 10 });
 }

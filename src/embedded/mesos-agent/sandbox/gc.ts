@@ -2,6 +2,7 @@ import { readdir, rm, rmdir, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Cancel, Clock } from '../../../support/clock.ts';
 import type { Logger } from '../../../support/logger.ts';
+import { removeTreeCommand } from '../../../support/remove-tree.ts';
 import { runProgram } from '../processes/programs.ts';
 
 /** Removes the sandboxes of ended executors after a time, or earlier when the disk fills up. */
@@ -106,7 +107,7 @@ export function maxAge(delayMs: number, headroom: number, usage: number): number
 /** Removes the folder of a run, and parent folders that are empty then. */
 async function removeRun(directory: string, signal: AbortSignal): Promise<void> {
   // A task may leave millions of files, whose removal would block this process's threads.
-  await runProgram(['rm', '-rf', '--', directory], signal);
+  await runProgram(removeTreeCommand([directory]), signal);
   const runs = dirname(directory);
   try {
     // `latest` is a broken link exactly when there is no newer run.

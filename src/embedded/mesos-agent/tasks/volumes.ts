@@ -1,7 +1,8 @@
-import { chmod, mkdir, readdir, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, realpath, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource, Secret, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
 import { systemCode } from '../../../support/errors.ts';
+import { removeTree } from '../../../support/remove-tree.ts';
 import { runProgram } from '../processes/programs.ts';
 import type { giveTo as giveFolder, UserIds } from '../processes/users.ts';
 import { replaceLink } from '../sandbox/folders.ts';
@@ -138,7 +139,7 @@ export async function deleteDestroyed(
     if (path === undefined || kept.has(path)) continue;
     const isMount = (disk?.source as DiskSource | undefined)?.type === 'MOUNT';
     const doomed = isMount ? (await readdir(path).catch(() => [])).map((name) => join(path, name)) : [path];
-    for (const each of doomed) await rm(each, { recursive: true, force: true });
+    for (const each of doomed) await removeTree(each);
   }
 }
 
