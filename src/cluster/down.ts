@@ -9,6 +9,8 @@ import { uninstallResolver } from './resolver.ts';
 export interface DownOptions {
   keepData: boolean;
   wait: boolean;
+  /** Asked when the cluster is locked, for a removal that was decided earlier. */
+  onlyIf?: () => Promise<boolean>;
 }
 
 /**
@@ -22,11 +24,12 @@ export async function down(context: ClusterContext, name: string, options: DownO
     name,
     { doing: 'devcluster down', ...options, signal: context.signal },
     async () => {
+      if (options.onlyIf && !(await options.onlyIf())) return false;
       const isListed = (await records.names()).includes(name);
       const record = await readable(context, name, options);
       if (!isListed && !record) {
         // Left by a process that was killed before it wrote a record, or by somebody who removed the record.
-        await removeEverywhere(context, name, false);
+        await removeEverywhere(context, name, options.keepData);
         return false;
       }
       if (options.keepData) await refuseOthersFolder(records.paths);
@@ -34,8 +37,8 @@ export async function down(context: ClusterContext, name: string, options: DownO
       await inStep(context.progress, `Removing the cluster '${name}'`, async () => {
         if (record) await (await context.runtime(record.runtime)).remove(name, options);
         else await removeEverywhere(context, name, options.keepData);
-        if (options.keepData && record) await records.write({ ...record, phase: 'kept' });
-        else await records.remove(name);
+        if (!options.keepData) await records.remove(name);
+        else if (record) await records.write({ ...record, phase: 'kept' });
       });
       // An `up` that was killed may have held other locks than the cluster's, such as that of the image.
       await removeAbandoned(records.paths.locksDir);

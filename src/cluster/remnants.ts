@@ -1,5 +1,9 @@
-import { messageOf } from '../support/errors.ts';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { FoundCluster } from '../runtime/types.ts';
+import { DevclusterError, messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
+import { down } from './down.ts';
 import { withClusterLock } from './lock.ts';
 import { isOwnerAlive } from './owner.ts';
 
@@ -8,7 +12,11 @@ export interface Remnant {
   name: string;
   /** The reason, as a part of a sentence. */
   why: string;
+  /** What its removal means for the data of apps: there is none, it stays, or it is deleted with these volumes. */
+  data: 'none' | 'kept' | 'persistent volumes' | 'Docker volumes';
 }
+
+type Reason = Pick<Remnant, 'why'> & { keepData?: boolean };
 
 /**
  * What crashed commands and tests left behind: clusters that were never ready, whose record is missing or damaged, or
@@ -17,38 +25,82 @@ export interface Remnant {
  */
 export async function findRemnants(context: ClusterContext): Promise<Remnant[]> {
   // Read before the records: a new cluster gets its record before any parts.
-  const parts = await partsOfClusters(context);
-  const names = await context.records.names();
-  const clusters = await Promise.all([
-    ...names.map(async (name) => ({ name, why: await reason(context, name) })),
-    ...[...parts]
-      .filter(([name]) => !names.includes(name))
-      .map(([name, left]) => ({ name, why: `its record is gone, but not ${left.join(', ')}` })),
-  ]);
-  const idle = await Promise.all(clusters.map(async ({ name, why }) => why !== undefined && isIdle(context, name)));
-  return clusters.flatMap(({ name, why }, i) => (why !== undefined && idle[i] ? [{ name, why }] : []));
+  const found = await foundClusters(context);
+  const listed = await context.records.names();
+  const remnants = await Promise.all(
+    [...new Set([...listed, ...found.map(({ name }) => name)])].map(async (name): Promise<Remnant[]> => {
+      const own = found.filter((cluster) => cluster.name === name);
+      const reason: Reason | undefined = listed.includes(name)
+        ? await reasonOf(context, name)
+        : { why: `its record is gone, but not ${own.map(({ parts }) => parts).join(', ')}` };
+      if (!reason || !(await isIdle(context, name))) return [];
+      return [{ name, why: reason.why, data: reason.keepData ? 'kept' : await volumesOf(context, name, own) }];
+    }),
+  );
+  return remnants.flat();
 }
 
-/** What the runtimes have of each cluster, with or without a record. */
-async function partsOfClusters(context: ClusterContext): Promise<Map<string, string[]>> {
+/** A line that says why a remnant would be removed, and what that does to data. */
+export function describeRemnant({ name, why, data }: Remnant): string {
+  const effects = {
+    none: '',
+    kept: '; its data is kept',
+    'persistent volumes': '; its persistent volumes will be deleted',
+    'Docker volumes': '; its Docker volumes will be deleted, with any data of its apps',
+  };
+  return `${name}: ${why}${effects[data]}`;
+}
+
+/** @returns false if it is left alone, since another command has changed it while the user was asked */
+export async function removeRemnant(context: ClusterContext, { name, data }: Remnant): Promise<boolean> {
+  const keepData = data === 'kept';
+  let isRemnant = false;
+  const onlyIf = async () => {
+    const reason = await reasonOf(context, name);
+    isRemnant = reason !== undefined && (reason.keepData === true) === keepData;
+    return isRemnant;
+  };
+  await down(context, name, { keepData, wait: false, onlyIf });
+  return isRemnant;
+}
+
+/** What the runtimes have of clusters, with or without a record. */
+async function foundClusters(context: ClusterContext): Promise<FoundCluster[]> {
   const docker = await context.survey({ runtime: 'auto' });
   const kinds = docker?.available ? (['process', 'docker'] as const) : (['process'] as const);
-  const parts = new Map<string, string[]>();
-  for (const kind of kinds)
-    for (const cluster of await (await context.runtime(kind)).clusters())
-      parts.set(cluster.name, [...(parts.get(cluster.name) ?? []), cluster.parts]);
-  return parts;
+  const found: FoundCluster[] = [];
+  for (const kind of kinds) found.push(...(await (await context.runtime(kind)).clusters()));
+  return found;
 }
 
-async function reason(context: ClusterContext, name: string): Promise<string | undefined> {
+async function reasonOf(context: ClusterContext, name: string): Promise<Reason | undefined> {
   try {
     const record = await context.records.read(name);
-    if (!record) return 'it has a folder, but no record';
-    if (record.owner && !isOwnerAlive(record.owner)) return 'the test that created it has ended';
-    return record.phase === 'creating' ? 'it was never ready' : undefined;
+    if (!record) return { why: 'it has a folder, but no record' };
+    if (record.owner && !isOwnerAlive(record.owner)) return { why: 'the test that created it has ended' };
+    if (record.phase !== 'creating') return undefined;
+    return record.hasData ? { why: 'its last `up` did not finish', keepData: true } : { why: 'it was never ready' };
   } catch (error) {
-    return messageOf(error);
+    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: error.message };
+    // The record of a newer version, or one that can't be read right now, may belong to a cluster that is in use.
+    context.progress.warn(`'${name}' is left alone: ${messageOf(error)}`);
+    return undefined;
   }
+}
+
+async function volumesOf(
+  { records }: ClusterContext,
+  name: string,
+  found: readonly FoundCluster[],
+): Promise<Remnant['data']> {
+  if (found.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
+  const list = (folder: string) => readdir(folder).catch(() => []);
+  const { nodesDir } = records.paths.cluster(name);
+  for (const node of await list(nodesDir)) {
+    const roles = join(nodesDir, node, 'data', 'mesos-agent', 'volumes', 'roles');
+    for (const role of await list(roles)) if ((await list(join(roles, role))).length > 0) return 'persistent volumes';
+  }
+  return 'none';
 }
 
 async function isIdle({ records }: ClusterContext, name: string): Promise<boolean> {

@@ -6,7 +6,7 @@ import type { ClusterConfig, Engine } from '../config/types.ts';
 import { makePlan } from '../plan/plan.ts';
 import type { ClusterPlan, NodeSite, Site } from '../plan/types.ts';
 import type { PullPolicy, Runtime, SiteRequest, UnitStatus } from '../runtime/types.ts';
-import { DevclusterError, messageOf } from '../support/errors.ts';
+import { DevclusterError } from '../support/errors.ts';
 import { settleAll } from '../support/settle.ts';
 import { trace } from '../support/trace.ts';
 import { refuseSeed } from './app-time.ts';
@@ -26,6 +26,7 @@ import { startAndWait, timeLimit } from './readiness/wait.ts';
 import { type ClusterRecord, isPlanned, newRecord, type PlannedRecord, refuseOthersFolder } from './record.ts';
 import { findRenewals, renewNodes, withoutSteps } from './renew-nodes.ts';
 import { stopFirstRelease } from './stop-nodes.ts';
+import { downCommand, type Existing, existingOf, hasDataWithoutRecord, rollBack } from './undo-up.ts';
 import { doWork, findWork, type Work } from './work.ts';
 
 export interface UpOptions {
@@ -46,12 +47,14 @@ export interface UpResult {
   leaders: Leaders;
   /** `unchanged`: everything ran and was as configured. */
   outcome: 'created' | 'changed' | 'repaired' | 'unchanged';
+  /** What there was before, for `undoUp`. A cluster whose data was kept is `created` too. */
+  existing: Existing;
   seconds: number;
 }
 
 /**
  * Creates the cluster, or updates an existing one to its configuration, and waits until it is ready. If that fails, a
- * new cluster is removed again, and an existing one is left as it is.
+ * new cluster is removed again except for data from before, and an existing one is left as it is.
  * @throws DevclusterError
  */
 export async function up(context: ClusterContext, options: UpOptions): Promise<UpResult> {
@@ -76,16 +79,16 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
       ...(options.owner ? { owner: options.owner } : {}),
     };
     refuseSeed(config, record.engine);
-    const fresh = record.phase === 'creating';
+    const existing = existingOf(record);
     if (!living) await records.write(record);
     try {
       context.signal.throwIfAborted();
-      return await bringUp(context, record, living, begun, options);
+      return { ...(await bringUp(context, record, living, begun, options)), existing };
     } catch (error) {
-      if (fresh && !options.keepFailed) await rollBack(context, record);
-      else if (fresh)
+      if (existing !== 'cluster' && !options.keepFailed) await rollBack(context, record, existing);
+      else if (record.phase === 'creating')
         context.progress.warn(
-          `kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`devcluster down -c ${name}\``,
+          `kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`${downCommand(name, existing)}\``,
         );
       throw error;
     }
@@ -118,7 +121,7 @@ async function startRecord(
   const record = newRecord({ name: config.name, runtime: choice.runtime, engine: choice.engine, config });
   return {
     ...record,
-    ...(kept && { hasData: true }),
+    ...((kept || (await hasDataWithoutRecord(context, record))) && { hasData: true }),
     ...(kept?.site && { site: kept.site, leftPlaces: kept.leftPlaces }),
   };
 }
@@ -129,7 +132,7 @@ async function bringUp(
   known: ClusterRecord | undefined,
   begun: number,
   options: Pick<UpOptions, 'loaded' | 'pull'>,
-): Promise<UpResult> {
+): Promise<Omit<UpResult, 'existing'>> {
   const { records, progress, signal } = context;
   const { config } = begunAs;
   const { record: before, runtime, places } = await findPlaces(context, begunAs, known !== undefined);
@@ -265,7 +268,7 @@ async function findPlaces(
   try {
     return { record, runtime, places: await reserve(runtime, record, lives) };
   } catch (error) {
-    const instead = lives || record.site ? undefined : insteadOfDocker(record, error);
+    const instead = lives || record.site || record.hasData ? undefined : insteadOfDocker(record, error);
     if (!instead || context.signal.aborted) throw error;
     context.progress.note(instead.explanation);
     await runtime
@@ -282,7 +285,7 @@ async function findPlaces(
  */
 async function reserve(
   runtime: Runtime,
-  { name, config, engine, site, leftPlaces = [], phase, hasData = false }: ClusterRecord,
+  { name, config, engine, site, leftPlaces = [], phase }: ClusterRecord,
   lives: boolean,
 ): Promise<Site> {
   try {
@@ -292,7 +295,7 @@ async function reserve(
     const taken = error instanceof DevclusterError && error.kind === 'conflict';
     const begun = lives && phase === 'creating';
     if ((lives && !begun) || !site || !taken) throw error;
-    if (begun) await runtime.remove(name, { keepData: hasData });
+    if (begun) await runtime.remove(name, { keepData: true });
     return runtime.reserve(siteRequest(config, engine));
   }
 }
@@ -326,24 +329,4 @@ export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest 
         ? undefined
         : real.map((component) => ({ component, version: config.components[component].version })),
   };
-}
-
-/**
- * Removes a cluster that was never ready, except for data from before. What can't be removed is reported, and left for
- * `down`.
- */
-async function rollBack(context: ClusterContext, record: ClusterRecord): Promise<void> {
-  const keepData = record.hasData === true;
-  const now = await context.records.read(record.name);
-  const [step] = now?.plan ? context.progress.steps(['Removing the failed cluster']) : [];
-  try {
-    const runtime = await context.runtime((now ?? record).runtime);
-    await runtime.remove(record.name, { keepData });
-    if (keepData) await context.records.write({ ...(now ?? record), phase: 'kept' });
-    else await context.records.remove(record.name);
-    step?.done();
-  } catch (error) {
-    step?.fail(messageOf(error));
-    context.progress.warn(`something may be left; run \`devcluster down -c ${record.name}\``);
-  }
 }

@@ -105,6 +105,8 @@ export interface FoundCluster {
   name: string;
   /** For messages: `3 processes`. */
   parts: string;
+  /** Whether it has Docker volumes, in which its nodes keep their data. */
+  hasVolumes?: boolean;
 }
 
 /** The parts of an existing cluster that are gone. */

@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
@@ -99,6 +99,41 @@ it('`up` without the node that has the data of an app says so, and with it has t
     await configure(first, { name: 'node-2' });
     expect(await own.run('up')).toMatchObject({ code: 0 });
     expect((await own.run('logs', keeper.id)).stdout).toMatch(/ {2}1\n.* {2}2$/m);
+  } finally {
+    await own.close();
+  }
+});
+
+it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `down` removes read-only folders', async () => {
+  // Root can remove anything.
+  const own = await createWorkplace(process.getuid?.() === 0 ? { uid: 54322 } : {});
+  const write = (name: string, content: object) => writeFile(join(own.folder, name), JSON.stringify(content));
+  try {
+    const cmd = `mkdir -p cache/module data/cache/module; chmod a-w cache data/cache; ${keeper.cmd}`;
+    await write('keeper.json', { ...keeper, cmd });
+    await write('waits.json', { id: '/waits', cmd: 'true', constraints: [['node', 'LIKE', 'nowhere']] });
+    await write('devcluster.yml', { nodes: 1, samples: false, apps: ['keeper.json'] });
+    await own.json('up');
+    await own.json('down', '--keep-data');
+
+    await write('devcluster.yml', { nodes: 1, samples: false, apps: ['waits.json'] });
+    const { child, ended } = own.start(['up']);
+    await until(
+      () => own.run('apps'),
+      ({ stdout }) => stdout.includes('/waits'),
+    );
+    child.kill('SIGINT');
+    expect((await ended).code).toBe(130);
+    expect(own.leftovers()).toEqual([]);
+
+    await write('devcluster.yml', { nodes: 1, samples: false });
+    await own.json('up');
+    await until(
+      () => own.run('logs', keeper.id),
+      ({ stdout }) => / {2}1\n.* {2}2$/m.test(stdout),
+    );
+    await own.json('down');
+    expect(await readdir(own.stateHome)).toEqual([]);
   } finally {
     await own.close();
   }

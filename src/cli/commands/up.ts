@@ -2,8 +2,8 @@ import type { RenderedDefinitions as Definitions } from '../../apps/definitions/
 import { askTroubles } from '../../apps/troubles/ask.ts';
 import { chooseRuntimeAndEngine } from '../../cluster/choose.ts';
 import type { ClusterContext } from '../../cluster/context.ts';
-import { down } from '../../cluster/down.ts';
 import { accessNotesOf, describe, endpointsByLeaders } from '../../cluster/status.ts';
+import { undoUp } from '../../cluster/undo-up.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn, servicesOf } from '../../plan/services.ts';
@@ -46,12 +46,8 @@ export async function run(context: CommandContext): Promise<number> {
     deployed = await deployApps(context, result, definitions);
     context.signal.throwIfAborted();
   } catch (error) {
-    // Ctrl-C undoes everything that this `up` did, if it created the cluster.
-    if (context.signal.aborted && result.outcome === 'created' && options.keepFailed !== true)
-      await down(clusterContext({ ...context, signal: new AbortController().signal }), result.record.name, {
-        keepData: false,
-        wait: true,
-      });
+    if (context.signal.aborted && options.keepFailed !== true)
+      await undoUp(clusterContext({ ...context, signal: new AbortController().signal }), result);
     throw error;
   }
   const { output } = context;

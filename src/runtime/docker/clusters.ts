@@ -28,6 +28,7 @@ export async function clustersInDocker(docker: Docker, root: string): Promise<Fo
   return [...found].map(([name, counts]) => ({
     name,
     parts: [...counts].map(([what, n]) => `${n} ${plural(what, n)}`).join(', '),
+    hasVolumes: counts.has('volume'),
   }));
 }
 

@@ -1,0 +1,160 @@
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { ClusterContext } from '../../../src/cluster/context.ts';
+import { down } from '../../../src/cluster/down.ts';
+import { type ClusterRecord, createRecords } from '../../../src/cluster/record.ts';
+import { describeRemnant, findRemnants, removeRemnant } from '../../../src/cluster/remnants.ts';
+import { undoUp } from '../../../src/cluster/undo-up.ts';
+import { up } from '../../../src/cluster/up.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import { DevclusterError } from '../../../src/support/errors.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
+import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
+
+let folder: string;
+let runtime: FakeRuntime;
+let context: ClusterContext;
+let warnings: string[];
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'devcluster-clean-up-'));
+  runtime = fakeRuntime();
+  warnings = [];
+  const records = createRecords({ XDG_STATE_HOME: folder });
+  let plan: ClusterRecord['plan'];
+  context = {
+    records: {
+      ...records,
+      write(record) {
+        plan = record.plan ?? plan;
+        return records.write(record);
+      },
+    },
+    progress: { ...silentProgress, warn: (text) => warnings.push(text) },
+    signal: new AbortController().signal,
+    runtime: async () => runtime,
+    survey: async () => undefined,
+    probe: fakeProbe(() => plan!),
+  };
+});
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+async function bringUp(keepFailed = false) {
+  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'process' } });
+  return up(context, { loaded, keepFailed, wait: false });
+}
+
+async function failToBringUp(keepFailed = false): Promise<void> {
+  runtime.onStart = () => {
+    throw new DevclusterError('unexpected', 'BROKEN', 'it does not start');
+  };
+  await expect(bringUp(keepFailed)).rejects.toMatchObject({ code: 'BROKEN' });
+  runtime.onStart = () => {};
+}
+
+const recordFile = () => join(folder, 'devcluster/test/cluster.json');
+const volume = () => join(folder, 'devcluster/test/nodes/node-1/data/mesos-agent/volumes/roles/data/db');
+const phase = async () => (await context.records.read('test'))?.phase;
+const addVolume = () => mkdir(volume(), { recursive: true });
+
+async function keepData(): Promise<void> {
+  await bringUp();
+  await addVolume();
+  await down(context, 'test', { keepData: true, wait: false });
+}
+
+describe('an up that is undone after the cluster was ready', () => {
+  it('removes a new cluster', async () => {
+    await undoUp(context, await bringUp());
+    expect(await context.records.names()).toEqual([]);
+  });
+
+  it('goes back to kept data', async () => {
+    await keepData();
+    await undoUp(context, await bringUp());
+    expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
+  });
+
+  it('leaves a cluster that existed', async () => {
+    await bringUp();
+    await undoUp(context, await bringUp());
+    expect(await phase()).toBe('up');
+  });
+
+  it('leaves a cluster that another command has created since', async () => {
+    const first = await bringUp();
+    await down(context, 'test', { keepData: false, wait: false });
+    await bringUp();
+    await undoUp(context, first);
+    expect(await phase()).toBe('up');
+  });
+});
+
+describe('an up that fails', () => {
+  it('leaves what an earlier one kept with --keep-failed', async () => {
+    await failToBringUp(true);
+    await addVolume();
+    await failToBringUp();
+    expect([await phase(), existsSync(volume())]).toEqual(['creating', true]);
+  });
+
+  it('keeps data whose record is lost', async () => {
+    await keepData();
+    await rm(recordFile());
+    await failToBringUp();
+    expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
+  });
+
+  it('with --keep-failed recommends no command that deletes kept data', async () => {
+    await keepData();
+    await failToBringUp(true);
+    expect(warnings).toEqual([expect.stringContaining('`devcluster down --keep-data -c test`')]);
+  });
+});
+
+it('down --keep-data keeps data whose record is lost', async () => {
+  await keepData();
+  await rm(recordFile());
+  await down(context, 'test', { keepData: true, wait: false });
+  expect(existsSync(volume())).toBe(true);
+});
+
+describe('prune', () => {
+  it('takes a kept cluster whose up was killed back to kept', async () => {
+    await keepData();
+    await failToBringUp(true);
+    const remnants = await findRemnants(context);
+    expect(remnants.map(describeRemnant)).toEqual(['test: its last `up` did not finish; its data is kept']);
+    expect(await removeRemnant(context, remnants[0]!)).toBe(true);
+    expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
+    expect(await findRemnants(context)).toEqual([]);
+  });
+
+  it('says when volumes would be deleted', async () => {
+    await failToBringUp(true);
+    const lines = async () => (await findRemnants(context)).map(describeRemnant);
+    expect(await lines()).toEqual(['test: it was never ready']);
+    await addVolume();
+    expect(await lines()).toEqual(['test: it was never ready; its persistent volumes will be deleted']);
+    runtime.found = [{ name: 'test', parts: '3 volumes', hasVolumes: true }];
+    expect(await lines()).toEqual([expect.stringContaining('its Docker volumes will be deleted')]);
+  });
+
+  it('leaves a cluster that became ready while the user was asked', async () => {
+    await failToBringUp(true);
+    const [remnant] = await findRemnants(context);
+    await bringUp();
+    expect(await removeRemnant(context, remnant!)).toBe(false);
+    expect(await phase()).toBe('up');
+  });
+
+  it("leaves a newer version's cluster", async () => {
+    await bringUp();
+    await writeFile(recordFile(), '{"format":2,"name":"test"}');
+    expect(await findRemnants(context)).toEqual([]);
+    expect(warnings).toEqual([expect.stringContaining("'test' is left alone: ")]);
+  });
+});
