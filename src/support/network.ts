@@ -111,7 +111,13 @@ export function createNetwork(
       server.listen(at);
       await once(server, 'listening');
       if (!key) return;
-      keys.open(port, host, key);
+      try {
+        keys.open(port, host, key);
+      } catch (error) {
+        // Callers don't close a server whose `listen` has failed, so it would keep the port from their next attempt.
+        server.close();
+        throw error;
+      }
       server.once('close', () => keys.close(port, host));
     },
     credentialsFor: (client) => (peers.has(client) ? undefined : credentials),
