@@ -228,6 +228,26 @@ describe('a server with restricted access', () => {
   });
 });
 
+describe("a server whose key can't be stored", () => {
+  it('releases its port, so that the next attempt succeeds', async () => {
+    const [first, second] = [createServer(), createServer()];
+    onTestFinished(() => {
+      first.close();
+      second.close();
+    });
+    let port = 0;
+    const open = () => {
+      if (port !== 0) return;
+      ({ port } = first.address() as AddressInfo);
+      throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+    };
+    const network = createNetwork(undefined, undefined, { open, close() {}, of: () => undefined });
+    await expect(network.listen(first, { port, host: '127.0.0.1' })).rejects.toMatchObject({ code: 'ENOSPC' });
+    await network.listen(second, { port, host: '127.0.0.1' });
+    expect(second.address()).toMatchObject({ port });
+  });
+});
+
 describe('a full waiting room', () => {
   it('closes the oldest connection, but none that was admitted', () => {
     const closed: number[] = [];
