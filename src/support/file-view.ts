@@ -66,7 +66,9 @@ function hold(files: readonly LaidFile[], path: string): Promise<FileView> {
     env: { ...process.env, PATH: path, LC_ALL: 'C' },
     stdio: ['pipe', 'pipe', 'pipe'],
   });
-  const { stdin, stdout, stderr, pid = 0 } = child;
+  const { stdin, stdout, stderr, pid } = child;
+  // It wasn't started, and at the limit on open files it has no streams either.
+  if (pid === undefined) return new Promise((_, reject) => child.once('error', reject));
   stdin.on('error', () => {});
   stdin.write(script);
   let errors = '';

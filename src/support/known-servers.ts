@@ -26,8 +26,9 @@ export function knownServer(host: string): KnownServer | undefined {
 
 /** Opens a TCP connection, and sends the server's key first if it is known. */
 export function connectToServer(options: TcpNetConnectOpts): Socket {
-  const socket = connect(options);
+  // The key first: if reading it throws, there must be no socket whose errors nobody handles.
   const key = knownServers.get(`${options.host}:${options.port}`)?.key();
+  const socket = connect(options);
   if (key && key !== 'closed') socket.write(key);
   return socket;
 }

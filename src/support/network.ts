@@ -19,13 +19,14 @@ export type Admission = (local: Endpoint, remote: Endpoint) => Promise<boolean>;
  * never sees these bytes.
  */
 export interface PeerKeys {
-  /** Stores the key of a server that listens. */
+  /** Stores the key of a server that listens. @throws system errors */
   open(port: number, host: string, key: Buffer): void;
-  /** Call it when the server doesn't listen any more. */
+  /** Call it when the server doesn't listen any more. Never throws. */
   close(port: number, host: string): void;
   /**
    * The key of a server of the cluster; undefined for all other destinations. `closed`: the server has stopped, so
    * another program may listen in its place.
+   * @throws system errors
    */
   of(port: number, host: string): Buffer | 'closed' | undefined;
 }
@@ -77,7 +78,12 @@ export function createNetwork(
 
   const connectTo: Network['connect'] = (port, host, options) => {
     if (isCut(port, host)) return connectToNobody(failure('EHOSTUNREACH', `${host}:${port} (cut off)`));
-    const key = keys?.of(port, host);
+    let key: ReturnType<PeerKeys['of']>;
+    try {
+      key = keys?.of(port, host);
+    } catch (error) {
+      return connectToNobody(error as Error);
+    }
     if (key === 'closed') return connectToNobody(failure('ECONNREFUSED', `${host}:${port}`));
     const from = localAddress && isLoopbackIp(host) ? { localAddress } : {};
     const socket = connect({ ...options, port, host, noDelay: true, ...from });

@@ -1,7 +1,8 @@
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, truncateSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { writeFileAtomicSync } from './files.ts';
+import { valueOr } from './errors.ts';
+import { readTextIfExistsSync, writeFileAtomicSync } from './files.ts';
 import type { PeerKeys } from './network.ts';
 import { identify, type ProcessIdentity, stateOf } from './process.ts';
 
@@ -22,16 +23,22 @@ export function createPeerKeys(folder: string): PeerKeys {
       writeFileAtomicSync(fileOf(port, host), JSON.stringify(listening));
     },
     close(port, host) {
-      // The folder may have been removed with the cluster.
-      if (existsSync(folder)) writeFileAtomicSync(fileOf(port, host), '');
+      try {
+        // In place, which needs neither space nor an inode.
+        truncateSync(fileOf(port, host));
+      } catch {
+        // The folder was removed with the cluster, or no file can be opened. The next start replaces the key.
+      }
     },
     of(port, host) {
       const file = fileOf(port, host);
       // Most connections go to tasks or elsewhere, and catching an error for each costs more than this check.
       if (isIP(host) === 0 || !existsSync(file)) return undefined;
-      const text = readFileSync(file, 'utf8');
-      if (text === '') return 'closed';
-      const { key, ...identity } = JSON.parse(text) as Listening;
+      const text = readTextIfExistsSync(file);
+      // A power failure may have left a part of the file.
+      const listening = text && valueOr(() => JSON.parse(text) as Listening, undefined);
+      if (!listening) return 'closed';
+      const { key, ...identity } = listening;
       return stateOf(identity, 1_000) ? Buffer.from(key, 'base64') : 'closed';
     },
   };

@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { systemCode, valueOr } from './errors.ts';
+import { isOutOfFiles } from './open-files.ts';
 import { type ListedProcess, psSync, readTable, tableArguments, type Variables } from './ps.ts';
 
 /** Identifies a process even if its pid is reused, by the system's own start time of the process. */
@@ -38,11 +39,9 @@ export function isAlive(identity: ProcessIdentity): boolean {
  * The letter that ps shows for its state, such as T when it is stopped; undefined if it has ended.
  * @param mostAgeMs where this takes a run of ps, the answer may be that old
  */
-export function stateOf({ pid, startTime, utc }: ProcessIdentity, mostAgeMs = 0): string | undefined {
-  if (process.platform === 'linux') {
-    const stat = readStat(pid);
-    return stat?.startTime === startTime && stat.state !== 'Z' && stat.state !== 'X' ? stat.state : undefined;
-  }
+export function stateOf(identity: ProcessIdentity, mostAgeMs = 0): string | undefined {
+  if (process.platform === 'linux') return stateInProc(identity);
+  const { pid, startTime, utc } = identity;
   if (startTime === '') return undefined;
   const isSame = (seen: ListedProcess | undefined) =>
     seen && (utc === undefined ? startTimeByPs(pid, {}) === startTime : seen.utc === utc);
@@ -51,6 +50,22 @@ export function stateOf({ pid, startTime, utc }: ProcessIdentity, mostAgeMs = 0)
   if (listed?.earlier && !isSame(listed.processes.get(pid))) list();
   const seen = listed?.processes.get(pid);
   return isSame(seen) ? seen?.state : undefined;
+}
+
+/** What `stateInProc` last read about each process. */
+const lastStates = new WeakMap<ProcessIdentity, string | undefined>();
+
+function stateInProc(identity: ProcessIdentity): string | undefined {
+  const path = `/proc/${identity.pid}/stat`;
+  try {
+    const stat = parseStat(readFileSync(path, 'utf8'));
+    const runs = stat?.startTime === identity.startTime && stat.state !== 'Z' && stat.state !== 'X';
+    lastStates.set(identity, runs ? stat.state : undefined);
+  } catch (error) {
+    // A process that was running hasn't ended just because this one can't open files.
+    if (!isOutOfFiles(error) || !existsSync(path)) lastStates.delete(identity);
+  }
+  return lastStates.get(identity);
 }
 
 /** The last answer of ps, which all questions in one turn of the event loop share. */

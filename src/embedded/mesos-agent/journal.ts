@@ -29,6 +29,7 @@ export function journalPath(workDir: string): string {
 
 /** A file larger than this is rewritten if that at least halves it. */
 const compactFrom = 4 << 20;
+const retryMs = 1000;
 
 /**
  * Reads the file (a torn last line, left by a killed agent, is dropped), rewrites it compactly and opens it.
@@ -40,6 +41,7 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
   let size = 0;
   let limit = compactFrom;
   let failure: string | undefined;
+  let retry: NodeJS.Timeout | undefined;
   let file = rewrite();
 
   function rewrite(): number {
@@ -68,18 +70,26 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
     if (size >= limit) replace();
   };
 
-  const recordAll = (entries: readonly Entry[]) => {
-    if (entries.length === 0) return;
-    for (const entry of entries) apply(records, entry, maxCompletedExecutors);
+  const store = (entries: readonly Entry[]) => {
+    clearTimeout(retry);
     try {
       // After a failed write the file may end in the middle of a line.
       if (failure !== undefined) replace();
       else append(entries.map(toLine).join(''));
       failure = undefined;
     } catch (error) {
-      failure ??= `the checkpoint '${path}' can't be written: ${systemCode(error) ?? messageOf(error)}`;
-      log.error(failure);
+      const reason = `the checkpoint '${path}' can't be written: ${systemCode(error) ?? messageOf(error)}`;
+      if (reason !== failure) log.error(reason);
+      failure = reason;
+      // An idle agent has no further entry that would bring the file up to date.
+      retry = setTimeout(store, retryMs, []).unref();
     }
+  };
+
+  const recordAll = (entries: readonly Entry[]) => {
+    if (entries.length === 0) return;
+    for (const entry of entries) apply(records, entry, maxCompletedExecutors);
+    store(entries);
   };
   return {
     records,
@@ -89,6 +99,8 @@ export function openJournal(path: string, log: Logger, maxCompletedExecutors: nu
       return failure;
     },
     close() {
+      if (failure !== undefined) store([]);
+      clearTimeout(retry);
       closeSync(file);
     },
   };

@@ -25,8 +25,9 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
   let scheduled: NodeJS.Immediate | undefined;
 
   const rotate = () => {
-    const fresh = () => openSync(path, 'a', 0o600);
     rmSync(`${path}.${keep}`, { force: true });
+    // Before the others are renamed: otherwise each failed attempt would push one more of them out.
+    const next = openSync(`${path}.new`, 'a', 0o600);
     for (let i = keep - 1; i >= 0; i--) {
       try {
         renameSync(i === 0 ? path : `${path}.${i}`, `${path}.${i + 1}`);
@@ -34,10 +35,10 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
         // There are fewer than `keep` so far.
       }
     }
-    const next = fresh();
     closeSync(fd);
     fd = next;
     size = fstatSync(fd).size;
+    renameSync(`${path}.new`, path);
   };
 
   const flush = () => {

@@ -8,9 +8,13 @@ export interface Reporter {
   report(event: ControlEvent): void;
 }
 
+const retryMs = 1000;
+
 /**
- * @param path always contains a complete `NumberedStatus`, as of the last event
- * @param events gets each event with its number, after the file was written
+ * @param path always contains a complete `NumberedStatus`: as of the last event, or an earlier one while the file can't
+ *   be written
+ * @param events gets each event with its number, after the attempt to write the file
+ * @throws system errors if the file can't be written at first
  */
 export function createReporter(path: string, events: LogStream, services: () => readonly ServiceStatus[]): Reporter {
   // Later hosts of a node continue with higher numbers, even if the file is lost or the clock was set back.
@@ -21,10 +25,20 @@ export function createReporter(path: string, events: LogStream, services: () => 
     writeFileAtomicSync(path, JSON.stringify(status));
   };
   write();
+  let retry: NodeJS.Timeout | undefined;
+  const update = () => {
+    clearTimeout(retry);
+    try {
+      write();
+    } catch {
+      // The disk is full, or no file can be opened. There may be no further event when that is over.
+      retry = setTimeout(update, retryMs).unref();
+    }
+  };
   return {
     report(event) {
       number++;
-      write();
+      update();
       const numbered: NumberedEvent = { number, host, ...event };
       events.write(`${JSON.stringify(numbered)}\n`);
     },

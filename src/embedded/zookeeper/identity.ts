@@ -1,8 +1,8 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Build, thisBuild } from '../../support/build.ts';
-import { systemCode } from '../../support/errors.ts';
-import { writeFileAtomicSync } from '../../support/files.ts';
+import { valueOr } from '../../support/errors.ts';
+import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files.ts';
 import { ConfigError, type ZooConfig } from './config.ts';
 
 /**
@@ -71,12 +71,11 @@ function fileOf(folder: string): string {
 
 function read(folder: string): Content | undefined {
   const path = fileOf(folder);
-  try {
-    const content = JSON.parse(readFileSync(path, 'utf8')) as Partial<Content>;
-    if (typeof content.id === 'number' && Array.isArray(content.members)) return content as Content;
-  } catch (error) {
-    if (systemCode(error) === 'ENOENT') return undefined;
-  }
+  // A file that can't be opened isn't damaged, so that error is passed on as it is.
+  const text = readTextIfExistsSync(path);
+  if (text === undefined) return undefined;
+  const content = valueOr(() => JSON.parse(text) as Partial<Content> | null, undefined);
+  if (typeof content?.id === 'number' && Array.isArray(content.members)) return content as Content;
   throw new ConfigError(
     `${path} isn't in this server's format, so it isn't known whose data this is. Nothing was changed. Restore the file. ` +
       `Or, only if most other servers of the ensemble have their data, move ${folder} away to copy it from them`,

@@ -27,14 +27,19 @@ export class LogWriter {
     this.state = { term, votedFor };
     this.last = { index: log.lastIndex, term: log.lastTerm };
     const tail = segments.at(-1);
-    if (tail) {
-      this.open(tail);
-      const records: LogRecord[] = [];
-      if (resetNeeded) records.push({ kind: 'reset', ...this.last });
-      // The damaged part may have contained the record with the term and vote.
-      if (loss) records.push({ kind: 'state', ...this.state });
-      if (records.length > 0) this.writeNow(encodeFrameOf(records));
-    } else this.startSegment();
+    try {
+      if (tail) {
+        this.open(tail);
+        const records: LogRecord[] = [];
+        if (resetNeeded) records.push({ kind: 'reset', ...this.last });
+        // The damaged part may have contained the record with the term and vote.
+        if (loss) records.push({ kind: 'state', ...this.state });
+        if (records.length > 0) this.writeNow(encodeFrameOf(records));
+      } else this.startSegment();
+    } catch (error) {
+      this.close();
+      throw error;
+    }
   }
 
   get bytes(): number {
@@ -111,7 +116,8 @@ export class LogWriter {
 
   /** A short write leaves a torn frame, which is only removed at the next start. */
   private written(frame: Buffer, bytes: number): void {
-    if (bytes !== frame.length) throw new Error(`only ${bytes} of ${frame.length} bytes were written`);
+    if (bytes !== frame.length)
+      throw new Error(`only ${bytes} of ${frame.length} bytes were written; the disk may be full`);
     this.segments.at(-1)!.bytes += bytes;
   }
 }
