@@ -3,11 +3,13 @@ import { connect as connectTls } from 'node:tls';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { httpStream, limitBody } from '../../support/http-client.ts';
 import type { Network } from '../../support/network.ts';
+import { isOutOfFiles } from '../../support/open-files.ts';
 
 /** A task's answer: its status with the start of the body, or why there is none. */
 export type ProbeAnswer =
   | { answered: true; status: number; contentType: string; body: string }
-  | { answered: false; cause: string };
+  /** `unsent`: Marathon itself couldn't open a socket, which says nothing about the task. */
+  | { answered: false; cause: string; unsent?: true };
 
 export interface Prober {
   /**
@@ -48,7 +50,7 @@ export function createProber(network: Network): Prober {
     } catch (error) {
       // Only an informational response came, which counts as an answer too.
       if (information !== undefined) return { answered: true, status: information, contentType: '', body: '' };
-      return { answered: false, cause: causeOf(error, timeoutMs) };
+      return noAnswer(error, timeoutMs);
     }
   };
 
@@ -61,10 +63,9 @@ export function createProber(network: Network): Prober {
         socket.destroy();
         resolve(answer);
       };
-      const fail = (cause: string) => finish({ answered: false, cause });
-      const timer = setTimeout(() => fail(`no connection in ${timeoutMs} ms`), timeoutMs);
+      const timer = setTimeout(() => finish({ answered: false, cause: `no connection in ${timeoutMs} ms` }), timeoutMs);
       socket.once('connect', () => finish({ answered: true, status: 200, contentType: '', body: '' }));
-      socket.once('error', (error) => fail(causeOf(error, timeoutMs)));
+      socket.once('error', (error) => finish(noAnswer(error, timeoutMs)));
     });
 
   return {
@@ -84,6 +85,10 @@ async function readUpTo(stream: AsyncIterable<unknown>, bytes: number): Promise<
     if (size >= bytes) break;
   }
   return Buffer.concat(chunks).subarray(0, bytes).toString('utf8');
+}
+
+function noAnswer(error: unknown, timeoutMs: number): ProbeAnswer {
+  return { answered: false, cause: causeOf(error, timeoutMs), ...(isOutOfFiles(error) ? { unsent: true } : {}) };
 }
 
 function causeOf(error: unknown, timeoutMs: number): string {

@@ -1,8 +1,12 @@
-import { describe, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { healthOf } from '../../../src/embedded/marathon/core/health.ts';
 import { forgetInstance, putInstance } from '../../../src/embedded/marathon/core/instances.ts';
-import type { ProbeAnswer } from '../../../src/embedded/marathon/probe.ts';
+import { createProber, type ProbeAnswer } from '../../../src/embedded/marathon/probe.ts';
 import type { AppHealthCheck } from '../../../src/protocols/marathon/types.ts';
+import { createNetwork } from '../../../src/support/network.ts';
+import { atFileLimit, noFileLimit } from '../../support/file-limit.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../marathon-model/make.ts';
 import { lead } from './leading.ts';
 
@@ -59,6 +63,26 @@ function watch(fields: Partial<AppHealthCheck> = {}) {
 }
 
 describe('the answer to a check', () => {
+  test.skipIf(noFileLimit).each(['http', 'tcp'])(
+    "isn't a failure if Marathon can't open a socket for %s",
+    async (scheme) => {
+      const server = createServer().listen(0, '127.0.0.1');
+      onTestFinished(() => void server.close());
+      await once(server, 'listening');
+      const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const unsent = await atFileLimit(() => createProber(createNetwork()).ask(url, 30_000, 0));
+      const { next, pass, answer, probes, health, killed } = watch();
+      next();
+      for (let i = 0; i < 5; i++) {
+        pass(10_000);
+        expect(probes).toHaveLength(1);
+        answer(unsent);
+      }
+      expect(health()).toMatchObject({ alive: true, consecutiveFailures: 0 });
+      expect(killed()).toEqual([]);
+    },
+  );
+
   for (const [status, alive] of [
     [200, true],
     [204, true],

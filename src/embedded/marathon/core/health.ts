@@ -102,7 +102,7 @@ export function judgeHealth(marathon: Marathon, task: HealthCheckTask, answer: P
   if (marathon.health.get(watch.instanceId) !== watch) return;
   const check = watch.app.healthChecks[task.check]!;
   const instance = watched(marathon, watch);
-  const ignored = answer.answered && answer.status < 200 && check.ignoreHttp1xx;
+  const ignored = answer.answered ? answer.status < 200 && check.ignoreHttp1xx : answer.unsent;
   const good = answer.answered && answer.status >= 200 && answer.status < 400;
   if (instance && good) setHealthy(marathon, instance, judge(marathon, instance, watch, task.check, undefined));
   else if (instance && !ignored && !isForgiven(marathon, task))

@@ -5,7 +5,9 @@ import { systemCode } from '../../../support/errors.ts';
 import { enterView } from '../../../support/file-view.ts';
 import { httpStream, redirection } from '../../../support/http-client.ts';
 import type { Network } from '../../../support/network.ts';
+import { isOutOfFiles } from '../../../support/open-files.ts';
 import { signalPid } from '../../../support/process.ts';
+import { retry } from '../../../support/retry.ts';
 import type { Environment } from './environment.ts';
 
 /** What to probe. */
@@ -20,7 +22,10 @@ export type ProbeResult =
   | { kind: 'tcp'; connected: boolean };
 
 export interface Prober {
-  /** Probes once. @throws if there was no result: no answer in time, no connection for HTTP, or the signal aborted */
+  /**
+   * Probes once. While the agent itself can't open files, it waits: that says nothing about the task.
+   * @throws if there was no result: no answer in time, no connection for HTTP, or the signal aborted
+   */
   probe(target: ProbeTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult>;
 }
 
@@ -82,26 +87,29 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
           socket.once('close', () => signal.removeEventListener('abort', abort));
         }),
     ).catch((error) => {
-      if (signal.aborted || systemCode(error) === offNetwork) throw error;
+      if (signal.aborted || systemCode(error) === offNetwork || isOutOfFiles(error)) throw error;
       return { kind: 'tcp', connected: false };
     });
 
+  const once: Prober['probe'] = async (target, timeoutMs, signal) => {
+    const late = new AbortController();
+    const cancel = clock.after(timeoutMs, () => late.abort(new Error(`no result in ${timeoutMs} ms`)));
+    const both = AbortSignal.any([signal, late.signal]);
+    try {
+      if (target.kind === 'http') return await http(target, both);
+      if (target.kind === 'tcp') return await tcp(target.port, both);
+      if (run) return { kind: 'command', exitCode: await run(target.command, both) };
+      return await runCommand(target, both);
+    } catch (error) {
+      throw both.aborted ? both.reason : error;
+    } finally {
+      cancel();
+    }
+  };
+
   return {
-    async probe(target, timeoutMs, signal) {
-      const late = new AbortController();
-      const cancel = clock.after(timeoutMs, () => late.abort(new Error(`no result in ${timeoutMs} ms`)));
-      const both = AbortSignal.any([signal, late.signal]);
-      try {
-        if (target.kind === 'http') return await http(target, both);
-        if (target.kind === 'tcp') return await tcp(target.port, both);
-        if (run) return { kind: 'command', exitCode: await run(target.command, both) };
-        return await runCommand(target, both);
-      } catch (error) {
-        throw both.aborted ? both.reason : error;
-      } finally {
-        cancel();
-      }
-    },
+    probe: (target, timeoutMs, signal) =>
+      retry(() => once(target, timeoutMs, signal), { delayMs: 100, signal, retryable: isOutOfFiles }),
   };
 }
 
