@@ -1,12 +1,27 @@
 import { DevclusterError } from '../support/errors.ts';
 import { chosenTarget } from './deploying/destination.ts';
+import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
 import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
+
+/** Returns an error that names the cause, if the state of the cluster or of its disk shows one. */
+export async function explain(thrown: unknown, context: CommandContext): Promise<unknown> {
+  const error = await explainUnreachable(thrown, context);
+  if (!mayComeFromFullDisk(error)) return error;
+  try {
+    if ('target' in context.options && (await chosenTarget(context))) return error;
+    const cluster = await openCluster(context).catch(() => undefined);
+    const disk = await findClusterDisk(context, cluster?.plan.runtime ?? 'process');
+    return disk ? withFullDisk(error, disk) : error;
+  } catch {
+    return error;
+  }
+}
 
 /**
  * If a service doesn't answer because the cluster is stopped or Docker isn't running, returns an error that says so.
  */
-export async function explain(error: unknown, context: CommandContext): Promise<unknown> {
+async function explainUnreachable(error: unknown, context: CommandContext): Promise<unknown> {
   if (!(error instanceof DevclusterError) || error.code !== 'SERVICE_UNREACHABLE') return error;
   try {
     if ('target' in context.options && (await chosenTarget(context))) return error;

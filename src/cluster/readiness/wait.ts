@@ -1,5 +1,3 @@
-import { statfs } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { defaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
@@ -9,6 +7,7 @@ import type { Runtime } from '../../runtime/types.ts';
 import { contention, describeContention } from '../../support/contention.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { settleAll } from '../../support/settle.ts';
+import { findFullDisk } from '../full-disk.ts';
 import { awaitReady } from './readiness.ts';
 import { signOf, withoutNoise } from './signs.ts';
 import type { ReadinessFailure, ReadinessOptions, ReadinessResult } from './state.ts';
@@ -106,9 +105,7 @@ const diskFull = {
 
 /** Services report a full disk in different ways, or not at all, so it is checked here. */
 async function isDiskFull(runtime: Runtime, node: NodePlan): Promise<boolean> {
-  if (runtime.kind !== 'process') return false;
-  const { bavail, bsize } = await statfs(dirname(node.site.dataDir)).catch(() => ({ bavail: 1, bsize: Infinity }));
-  return bavail * bsize < 64 * 1024;
+  return runtime.kind === 'process' && (await findFullDisk(node.site.dataDir)) !== undefined;
 }
 
 /** Reasons that have a more specific kind of error than a timeout. */

@@ -1,0 +1,63 @@
+import { hostname } from 'node:os';
+import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/full-disk.ts';
+import type { RuntimeKind } from '../config/types.ts';
+import { statePaths } from '../runtime/paths.ts';
+import { DevclusterError, systemCode } from '../support/errors.ts';
+import type { CommandContext } from './spec.ts';
+
+/** The full disk that keeps the command's cluster from working, if there is one. */
+export function findClusterDisk(context: CommandContext, runtime: RuntimeKind): Promise<FullDisk | undefined> {
+  return runtime === 'docker' ? findDockerDisk(context) : findFullDisk(statePaths(context.env).root);
+}
+
+/** Nodes in Docker keep their data on the engine's disk, which can only be checked if it is on this machine. */
+async function findDockerDisk({ env }: CommandContext): Promise<FullDisk | undefined> {
+  try {
+    const { openEngine } = await import('../runtime/docker/engine/engine.ts');
+    const { DockerRootDir: path, Name: machine } = await openEngine(env, 2000).info();
+    if (path === undefined || machine !== hostname()) return undefined;
+    const disk = await findFullDisk(path);
+    return disk?.path === path ? disk : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Errors of a command's own writes. */
+const ownWrites = ['ENOSPC', 'DISK_FULL', 'NO_SPACE'];
+/** Errors that a full disk causes by stopping services or tasks. */
+const consequences = [
+  'SERVICE_UNREACHABLE',
+  'MARATHON_ERROR',
+  'MESOS_ERROR',
+  'CONTROL_FAILED',
+  'HOST_NOT_STARTED',
+  'NOT_READY',
+  'SERVICE_FAILED',
+  'DEPLOYMENT_FAILED',
+  'DEPLOYMENT_TIMEOUT',
+  'ROLLED_BACK',
+  'WAIT_TIMEOUT',
+  'JOB_NOT_PLACED',
+  'JOB_NOT_RUN',
+  'DNS_NO_ANSWER',
+];
+
+export function mayComeFromFullDisk(error: unknown): error is Error {
+  return error instanceof Error && [...ownWrites, ...consequences].includes(systemCode(error) ?? '');
+}
+
+/** Names the disk in an error, and replaces the hint. Scripts depend on its code and exit code, which stay. */
+export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
+  const { kind, code, details } =
+    error instanceof DevclusterError ? error : ({ kind: 'missing', code: 'DISK_FULL', details: {} } as const);
+  const next = ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT'].includes(code)
+    ? 'Marathon keeps the change and continues with it; `devcluster apps` shows how far it is.'
+    : 'After that, run the command again.';
+  const original = error.message.replace(/^The disk is full: /, '');
+  return new DevclusterError(kind, code, `${describeFullDisk(disk)}\n${original}`, {
+    hint: `${fullDiskHint(disk)} ${next}`,
+    details: { ...(details as object | undefined), fullDisk: disk },
+    cause: error,
+  });
+}

@@ -1,0 +1,49 @@
+import type { StatsFs } from 'node:fs';
+import { statfs } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { systemCode } from '../support/errors.ts';
+
+/** A disk on which a cluster can't write. Commands print it with `--json`. */
+export interface FullDisk {
+  /** A folder on it. */
+  path: string;
+  lacks: 'space' | 'inodes';
+}
+
+/** Services that restart release a few blocks and inodes and take them again, so a full disk rarely shows 0. */
+const least = { bytes: 256 << 10, inodes: 16 };
+/** ext4 counts up to 16 MiB as free that it keeps for itself, even from root. */
+const keptFromRootBytes = 16 << 20;
+
+/** What a file system has run out of, if anything. @param isRoot root may also use the reserved blocks */
+export function lackOf(
+  { bsize, blocks, bavail, bfree, files, ffree }: Omit<StatsFs, 'type'>,
+  isRoot: boolean,
+): FullDisk['lacks'] | undefined {
+  const bytes = Math.max(bavail * bsize, isRoot ? bfree * bsize - keptFromRootBytes : 0);
+  // File systems without a fixed number of blocks or inodes report a total of 0.
+  if (blocks > 0 && bytes < least.bytes) return 'space';
+  return files > 0 && ffree < least.inodes ? 'inodes' : undefined;
+}
+
+/** Checks the disk that has this folder, or would have it. Undefined if it isn't full, or that isn't known. */
+export async function findFullDisk(path: string): Promise<FullDisk | undefined> {
+  for (let folder = path; ; folder = dirname(folder))
+    try {
+      const lacks = lackOf(await statfs(folder), process.getuid?.() === 0);
+      return lacks && { path: folder, lacks };
+    } catch (error) {
+      if (systemCode(error) !== 'ENOENT' || dirname(folder) === folder) return undefined;
+    }
+}
+
+export function describeFullDisk({ path, lacks }: FullDisk): string {
+  return `The disk is full: no ${lacks === 'space' ? 'space is' : 'inodes are'} left for ${path}`;
+}
+
+/** Users who look for space in the cluster's own folder would delete its apps and volumes. */
+export function fullDiskHint({ path, lacks }: FullDisk): string {
+  const action =
+    lacks === 'space' ? 'Free some space on that disk' : 'Remove unneeded files from that disk (`df -i` shows inodes)';
+  return `${action}, but delete nothing in ${path} by hand. Running nodes then recover by themselves.`;
+}
