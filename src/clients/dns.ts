@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { type Answer, decode, encode, type RecordType } from 'dns-packet';
-import { DevclusterError } from '../support/errors.ts';
+import { DevclusterError, valueOr } from '../support/errors.ts';
 
 export interface DnsReply {
   /** `NOERROR`, `NXDOMAIN`, … */
@@ -24,8 +24,12 @@ export function askDns(
 ): Promise<DnsReply> {
   return new Promise((resolve, reject) => {
     const id = Math.floor(Math.random() * 0xffff);
+    const question = encode({ type: 'query', id, flags: 0x0100, questions: [{ type, name }] });
     const socket = createSocket(isIPv6(server.host) ? 'udp6' : 'udp4');
+    let open = true;
     const end = (finish: () => void) => {
+      if (!open) return;
+      open = false;
       clearTimeout(timer);
       socket.close();
       finish();
@@ -40,14 +44,16 @@ export function askDns(
         ),
       );
     const timer = setTimeout(() => end(noAnswer), timeoutMs);
-    socket.once('error', (error) => end(() => noAnswer(error)));
+    const fail = (error: Error) => end(() => noAnswer(error));
+    socket.on('error', fail);
     // Connected, so that a closed port is reported at once instead of after the time limit.
-    socket.connect(server.port, server.host, () => {
-      socket.send(encode({ type: 'query', id, flags: 0x0100, questions: [{ type, name }] }));
+    socket.connect(server.port, server.host, (error?: Error) => {
+      if (error) fail(error);
+      else if (open) socket.send(question, (error) => error && fail(error));
     });
     socket.on('message', (bytes) => {
-      const packet = decode(bytes);
-      if (packet.id !== id) return;
+      const packet = valueOr(() => decode(bytes), undefined);
+      if (packet?.id !== id) return;
       const { rcode } = packet as unknown as { rcode: string };
       end(() =>
         resolve({

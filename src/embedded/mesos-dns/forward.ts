@@ -102,8 +102,10 @@ function exchange(
     socket.on('error', fail);
     socket.on('message', onReply);
     // A connected socket is notified if nobody listens on the port, and only receives answers from this resolver.
-    socket.connect(resolver.port, resolver.host, () => {
-      if (open) socket.send(question, (error) => error && fail(error));
+    // Errors of connecting, such as a missing route, go to the callback and not to the listener.
+    socket.connect(resolver.port, resolver.host, (error?: Error) => {
+      if (error) fail(error);
+      else if (open) socket.send(question, (error) => error && fail(error));
     });
   });
 }
