@@ -120,7 +120,7 @@ export async function until(what, holds) {
   throw new Error(`waited in vain for ${what}${problem}`);
 }
 
-async function withZooKeeper(hosts, work) {
+export async function withZooKeeper(hosts, work) {
   const client = zookeeper.createClient(hosts);
   client.connect();
   try {

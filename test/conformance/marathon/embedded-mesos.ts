@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { start as startAgent } from '../../../src/embedded/mesos-agent/index.ts';
 import { start as startMaster } from '../../../src/embedded/mesos-master/index.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
+import { killTasks } from '../../support/task-processes.ts';
 import {
   contextOf,
   freePort,
@@ -66,6 +67,8 @@ export async function startEmbeddedMesos(
     await master.ready;
     const ports = await Promise.all(Array.from({ length: 6 }, freePort));
     const agentFolder = join(folder, 'mesos-agent');
+    // They continue without their agent.
+    closers.push(() => killTasks([agentFolder]));
     await run(startAgent, 'agent', {
       ...common,
       master: masters,

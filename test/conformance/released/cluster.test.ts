@@ -1,31 +1,44 @@
-import { readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { RegistryState } from '../../../src/embedded/mesos-master/registry/file.ts';
+import type { AgentRecord } from '../../../src/embedded/mesos-master/registry/records.ts';
 import type { PodStatus } from '../../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 import { rangesOf } from '../../../src/protocols/mesos/resources.ts';
 import { thisBuild } from '../../../src/support/build.ts';
 import { openRaw } from '../../support/raw-zookeeper-client.ts';
 import { openReleased, type ReleasedState, releases } from '../../support/released.ts';
-import { killTasks } from '../../support/task-processes.ts';
 import { type MesosForTests, startEmbeddedMesos } from '../marathon/embedded-mesos.ts';
 import { zooKeeperClient } from '../marathon/harness.ts';
+
+type Agents = Pick<RegistryState, 'agents' | 'unreachable' | 'deactivated'>;
+
+/** The first two releases had the registry in a file; of later ones it is in ZooKeeper, and copied to agents.json. */
+function agentsOf({ folder, read }: ReleasedState): Agents {
+  if (!existsSync(join(folder, 'agents.json'))) return JSON.parse(read('mesos-master/registry.json'));
+  const records = Object.entries<AgentRecord>(JSON.parse(read('agents.json')));
+  return {
+    agents: records.flatMap(([id, { registered }]) => (registered ? [{ id, ...registered }] : [])),
+    unreachable: Object.fromEntries(
+      records.flatMap(([id, { unreachable }]) => (unreachable ? [[id, unreachable]] : [])),
+    ),
+    deactivated: records.flatMap(([id, { deactivated }]) => (deactivated ? [id] : [])),
+  };
+}
 
 /** Today's servers on the data of a cluster that a released version has stopped. */
 describe.each(releases)('a cluster of %s', (commit) => {
   let state: ReleasedState;
   let mesos: MesosForTests;
   /** The master's registry as it was recorded. */
-  let registry: RegistryState;
+  let registry: Agents;
   const closers: (() => unknown)[] = [];
   beforeAll(async () => {
     state = openReleased(commit);
     closers.push(state.remove);
-    // They continue without their agent.
-    closers.push(() => killTasks([join(state.folder, 'mesos-agent')]));
-    registry = JSON.parse(state.read('mesos-master/registry.json'));
+    registry = agentsOf(state);
     const { info } = registry.agents[0]!;
     const [{ begin, end }] = rangesOf(info.resources, 'ports') as [{ begin: number; end: number }];
     mesos = await startEmbeddedMesos({

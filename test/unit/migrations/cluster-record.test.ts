@@ -4,12 +4,13 @@ import type { ClusterRecord } from '../../../src/cluster/record.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
 import { presentIn } from '../../../src/config/present.ts';
 import { migrateClusterRecord } from '../../../src/migrations/cluster-record.ts';
+import { releases } from '../../support/released.ts';
 
 const stored = (release: string): ClusterRecord =>
   JSON.parse(readFileSync(new URL(`../../fixtures/released/${release}/cluster.json`, import.meta.url), 'utf8'));
 
 describe('the record of a released version', () => {
-  it.each(['57d14b0', 'b77af15'])('%s has every setting of a new cluster, and keeps its own', (release) => {
+  it.each(releases)('%s has every setting of a new cluster, and keeps its own', (release) => {
     const { config } = migrateClusterRecord(stored(release));
     expect(config).toMatchObject(stored(release).config);
     // What is undefined by default isn't stored.
