@@ -229,9 +229,11 @@ a killed node back.`,
   {
     name: 'prune',
     group: 'cluster',
-    summary: 'remove leftovers of dead clusters',
-    details: `Leftovers are clusters that never got ready, whose test has ended, or whose record is damaged or lost. They are listed
-first, and removed when you agree; --test and --yes don't ask.`,
+    summary: 'remove leftovers of dead clusters and ended tasks',
+    details: `Leftovers are clusters that never got ready, whose test has ended, or whose record is damaged or lost. Other clusters only
+lose the sandboxes of ended tasks, with the output in them; running tasks and persistent volumes are left alone.
+All is listed first, and removed when you agree; --test and --yes don't ask. Without a terminal, sandboxes stay unless
+you pass --yes.`,
     options: [
       { flags: '--test', summary: 'only clusters of tests that have ended' },
       {

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
 import { toVariables } from '../protocols/server-settings.ts';
 import { httpJson } from '../support/http-client.ts';
 import {
@@ -76,11 +77,18 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       ...(runtime === 'docker' ? dockerVariables(context) : {}),
       ...namesForTasks(context),
       ...pagesThatRead(context),
+      ...budgetVariables(config.budgets),
     },
     ...(runtime === 'docker' && engine === 'mesos' ? realAgent(context) : {}),
     url,
     probe: { url },
   });
+}
+
+/** Defaults are left out, so that the plan stays the same as that of releases without budgets. */
+function budgetVariables(budgets: Budgets): Record<string, string> {
+  const changed = Object.entries(budgets).filter(([name, value]) => value !== defaultBudgets[name as keyof Budgets]);
+  return changed.length > 0 ? toVariables({ budgets: Object.fromEntries(changed) }) : {};
 }
 
 /**

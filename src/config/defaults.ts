@@ -1,3 +1,4 @@
+import { defaultBudgets } from '../protocols/budgets.ts';
 import { type Component, components, componentsOf } from '../protocols/components.ts';
 import { isLeftOut } from './present.ts';
 import type { ClusterConfig, ComponentConfig, NodeConfig, RawConfig, RawNode } from './types.ts';
@@ -13,6 +14,7 @@ export const defaults = {
   network: { addresses: 'auto', domain: 'mesos', credentials: false, resolvers: [] as readonly string[] },
   samples: true,
   timeouts: { up: 120, service: 60, deployment: 120 },
+  budgets: defaultBudgets,
 } as const satisfies RawConfig & { node: RawNode };
 
 /** The maximum number of nodes, and of those that become control nodes by default. */
@@ -61,6 +63,7 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
     secrets: raw.secrets ?? {},
     seed: raw.seed,
     timeouts: { ...defaults.timeouts, ...withoutUndefined(raw.timeouts ?? {}) },
+    budgets: { ...defaults.budgets, ...withoutUndefined(raw.budgets ?? {}) },
   };
 }
 

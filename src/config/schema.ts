@@ -13,6 +13,7 @@ function doc<T extends z.ZodMiniType>(schema: T, description: string, byDefault?
 
 const positive = () => z.number().check(z.gt(0, 'must be greater than 0'));
 const seconds = () => z.number().check(z.gt(0, 'must be a number of seconds greater than 0'));
+const megabytes = () => z.number().check(z.gte(1, 'must be a number of MB, at least 1'), z.lte(1e9, 'is too large'));
 const port = () => z.int().check(z.gte(1, 'must be a port, 1 to 65535'), z.lte(65535, 'must be a port, 1 to 65535'));
 const ip = () => z.ipv4('must be an IPv4 address');
 const scalar = () => z.union([z.string(), z.number(), z.boolean()]);
@@ -250,6 +251,34 @@ export const configSchema = z.strictObject({
         deployment: z.optional(doc(seconds(), 'Seconds for a deployment', defaults.timeouts.deployment)),
       }),
       'Time limits',
+    ),
+  ),
+  budgets: z.optional(
+    doc(
+      z.strictObject({
+        output: z.optional(
+          doc(
+            megabytes(),
+            "MB for each of a task's stdout and stderr, and for Docker's copy of them; the oldest output is dropped",
+            defaults.budgets.output,
+          ),
+        ),
+        endedSandboxes: z.optional(
+          doc(
+            megabytes(),
+            'MB for the sandboxes of ended tasks on each node; the oldest are removed',
+            defaults.budgets.endedSandboxes,
+          ),
+        ),
+        endedSandboxCount: z.optional(
+          doc(
+            z.int().check(z.gte(1, 'must be at least 1')),
+            'How many sandboxes of ended tasks each node keeps',
+            defaults.budgets.endedSandboxCount,
+          ),
+        ),
+      }),
+      "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes don't count",
     ),
   ),
 });

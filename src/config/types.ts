@@ -1,3 +1,4 @@
+import type { Budgets } from '../protocols/budgets.ts';
 import type { Component, PortName } from '../protocols/components.ts';
 
 /** Where services run. */
@@ -94,6 +95,7 @@ export interface ClusterConfig {
   /** Makes the random choices of embedded services repeatable. */
   seed?: string | undefined;
   timeouts: TimeoutConfig;
+  budgets: Budgets;
 }
 
 /** Where to read a secret's value when an app needs it; a configuration never contains the values themselves. */
@@ -134,6 +136,7 @@ export interface RawConfig {
   secrets?: Readonly<Record<string, SecretSource>> | undefined;
   seed?: string | undefined;
   timeouts?: { [K in keyof TimeoutConfig]?: number | undefined } | undefined;
+  budgets?: { [K in keyof Budgets]?: number | undefined } | undefined;
 }
 
 export interface RawNode {

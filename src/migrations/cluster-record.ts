@@ -1,3 +1,4 @@
+import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
 import { type Component, components, portNames, portTable } from '../protocols/components.ts';
 
 /** The parts of a cluster's record, as any release wrote it, that have changed since. */
@@ -6,6 +7,7 @@ export interface StoredRecord {
     components: Partial<Record<Component, object>>;
     network: object;
     catalog?: readonly string[];
+    budgets?: Budgets;
   };
   plan?: { endpoints: Readonly<Record<string, unknown>> };
 }
@@ -18,13 +20,18 @@ export interface StoredRecord {
  * (`runtime/places/new-ports.ts`).
  */
 export function migrateClusterRecord<R extends StoredRecord>(stored: R): R {
-  return [addSettings, addComponents].reduce((record, step) => step(record), stored);
+  return [addSettings, addBudgets, addComponents].reduce((record, step) => step(record), stored);
 }
 
 /** Settings that 57d14b0 didn't have, with the values by which its clusters ran. */
 function addSettings<R extends StoredRecord>(record: R): R {
   const network = { share: false, credentials: false, pages: [], ...record.config.network };
   return { ...record, config: { catalog: [], ...record.config, network } };
+}
+
+/** Releases up to 7d0d0a0 had no budgets. */
+function addBudgets<R extends StoredRecord>(record: R): R {
+  return { ...record, config: { budgets: defaultBudgets, ...record.config } };
 }
 
 /** Components that are newer than the cluster, such as the console for 57d14b0: it gets them at the next `up`. */

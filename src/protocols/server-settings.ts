@@ -1,3 +1,5 @@
+import type { Budgets } from './budgets.ts';
+
 /**
  * The settings that only devcluster's own servers have. The real programs would refuse them as flags, so they are
  * variables.
@@ -24,6 +26,8 @@ export interface ServerSettings {
   network: string;
   /** The container whose network namespace is the node's, and which has this agent and HOST tasks in it. */
   nodeContainer: string;
+  /** Those of an agent's budgets that differ from the defaults. */
+  budgets: Partial<Budgets>;
 }
 
 const words = (text: string) => text.split(' ');
@@ -40,6 +44,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],
   nodeContainer: ['DEVCLUSTER_NODE_CONTAINER', String],
+  budgets: ['DEVCLUSTER_AGENT_BUDGETS', JSON.parse],
 };
 const names = Object.keys(variables) as (keyof ServerSettings)[];
 

@@ -351,11 +351,11 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     const asked = await run('prune', '--json');
     expect([asked.code, failure(asked).code]).toEqual([2, 'NEEDS_CONSENT']);
     expect(failure(asked).message).toContain('lost: it has a folder, but no record');
-    expect(await json('prune', '--yes')).toEqual({ removed: ['lost'], failed: [] });
+    expect(await json('prune', '--yes')).toMatchObject({ removed: ['lost'], failed: [] });
     await json('up', '-c', 'moved', '--nodes', '1', '--no-samples');
     await rename(join(place.stateHome, 'devcluster', 'moved'), join(place.folder, 'moved'));
     expect((await run('prune')).stderr).toMatch(/moved: its record is gone, but not \d+ process/);
-    expect(await json('prune', '--yes')).toEqual({ removed: ['moved'], failed: [] });
+    expect(await json('prune', '--yes')).toMatchObject({ removed: ['moved'], failed: [] });
   });
 
   it('no secret has leaked to anything but the app', async () => {

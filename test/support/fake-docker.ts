@@ -4,6 +4,20 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+interface FakeMessage {
+  stream: 'stdout' | 'stderr';
+  time: string;
+  text: string;
+}
+
+function frameOf({ stream, time, text }: FakeMessage, { req }: ServerResponse): Buffer {
+  const data = Buffer.from(req.url?.includes('timestamps=1') ? `${time} ${text}` : text);
+  const header = Buffer.alloc(8);
+  header[0] = stream === 'stdout' ? 1 : 2;
+  header.writeUInt32BE(data.length, 4);
+  return Buffer.concat([header, data]);
+}
+
 export interface FakeContainer {
   id: string;
   name: string;
@@ -16,8 +30,8 @@ export interface FakeContainer {
   state: 'created' | 'running' | 'exited';
   exitCode: number;
   oomKilled: boolean;
-  /** All of its output, framed. */
-  output: Buffer;
+  /** The messages that the engine still has; a test may remove old ones, as the rotation of logs does. */
+  output: FakeMessage[];
   finishedAt: string;
 }
 
@@ -61,6 +75,7 @@ export async function startFakeDocker(): Promise<FakeDocker> {
   const listeners = new Set<ServerResponse>();
   let server: Server | undefined;
   let number = 0;
+  let nanoseconds = 0;
 
   const find = (key: string) => [...docker.containers.values()].find(({ id, name }) => id === key || name === key);
 
@@ -78,7 +93,7 @@ export async function startFakeDocker(): Promise<FakeDocker> {
       state: 'created',
       exitCode: 0,
       oomKilled: false,
-      output: Buffer.alloc(0),
+      output: [],
       finishedAt: '0001-01-01T00:00:00Z',
     };
     docker.containers.set(id, container);
@@ -174,7 +189,7 @@ export async function startFakeDocker(): Promise<FakeDocker> {
       /^\/containers\/([^/]+)\/logs$/,
       ({ container, query, response }) => {
         response.writeHead(200);
-        response.write(container.output);
+        response.write(Buffer.concat(container.output.map((message) => frameOf(message, response))));
         if (query.get('follow') !== '1' || container.state !== 'running') return void response.end();
         const set = followers.get(container.id) ?? new Set();
         followers.set(container.id, set.add(response));
@@ -262,13 +277,9 @@ export async function startFakeDocker(): Promise<FakeDocker> {
       return found;
     },
     write(container, stream, text) {
-      const data = Buffer.from(text);
-      const header = Buffer.alloc(8);
-      header[0] = stream === 'stdout' ? 1 : 2;
-      header.writeUInt32BE(data.length, 4);
-      const frame = Buffer.concat([header, data]);
-      container.output = Buffer.concat([container.output, frame]);
-      for (const response of followers.get(container.id) ?? []) response.write(frame);
+      const message = { stream, time: `2026-01-01T00:00:00.${String(++nanoseconds).padStart(9, '0')}Z`, text };
+      container.output.push(message);
+      for (const response of followers.get(container.id) ?? []) response.write(frameOf(message, response));
     },
     end(container, exitCode, oomKilled = false) {
       Object.assign(container, { state: 'exited', exitCode, oomKilled, finishedAt: new Date().toISOString() });

@@ -1,22 +1,38 @@
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import { sizeText } from '../../support/size-text.ts';
+
+export interface Piece {
+  text: string;
+  /** The offset of what follows. */
+  next: number;
+  /** How many bytes between the requested offset and the text the agent has dropped. */
+  dropped: number;
+}
 
 /**
- * Reads the text of a file from `offset` on, at most about 64 kB, and returns the offset of what follows. The files API
- * returns bytes as text, in which invalid UTF-8 becomes U+FFFD. That hides how many bytes were read, so such a piece is
- * read again with a known length.
+ * Reads the text of a file from `from` on, at most about 64 kB. The files API returns bytes as text, in which invalid
+ * UTF-8 becomes U+FFFD. That hides how many bytes were read, so such a piece is read again with a known length.
  */
-export async function readPiece(read: ReadFile, file: string, offset: number): Promise<{ text: string; next: number }> {
-  const { data } = await read(file, offset);
-  if (!data.includes('\ufffd')) return { text: data, next: offset + byteLength(data) };
+export async function readPiece(read: ReadFile, file: string, from: number): Promise<Piece> {
+  const { data, offset: answered } = await read(file, from);
+  const offset = Math.max(from, answered);
+  const piece = (text: string, bytes: number) => ({ text, next: offset + bytes, dropped: offset - from });
+  if (!data.includes('\ufffd')) return piece(data, byteLength(data));
   const size = (await read(file, -1)).offset;
   const length = Math.min(maxReadBytes, Math.max(0, size - offset));
-  if (length === 0) return { text: '', next: offset };
-  const exact = (await read(file, offset, length)).data;
+  if (length === 0) return piece('', 0);
+  const exact = await read(file, offset, length);
+  if (exact.offset > offset) return readPiece(read, file, from);
   // The end of the piece may have split a character, which is left to the next piece.
-  const whole = exact.replace(/\ufffd{1,3}$/, '');
+  const whole = exact.data.replace(/\ufffd{1,3}$/, '');
   const missing = length - byteLength(whole);
-  if (missing > 0 && missing < 4 && whole !== '') return { text: whole, next: offset + length - missing };
-  return { text: exact, next: offset + length };
+  if (missing > 0 && missing < 4 && whole !== '') return piece(whole, length - missing);
+  return piece(exact.data, length);
+}
+
+/** The line that stands for dropped output. */
+export function droppedNotice(bytes: number, file: string): string {
+  return `devcluster: older output was dropped (${sizeText(bytes)} of ${file}); budgets.output in devcluster.yml sets how much is kept`;
 }
 
 const encoder = new TextEncoder();

@@ -4,13 +4,15 @@ import type { Task } from '../../protocols/marathon/types.ts';
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 import { ifFound } from '../../support/errors.ts';
 import { sleep } from '../../support/retry.ts';
-import { lastLines, readPiece, withoutAgentLines } from './files.ts';
+import { droppedNotice, lastLines, readPiece, withoutAgentLines } from './files.ts';
 import { timeOfLine } from './line-time.ts';
 
 export interface TaskLine {
   taskId: string;
   stream: 'stdout' | 'stderr';
   text: string;
+  /** Set if the task didn't write this line: it says that so many bytes of older output were dropped. */
+  dropped?: number;
 }
 
 export interface TaskLogOptions {
@@ -78,6 +80,8 @@ export async function readTaskLogs(
 /** In characters; longer lines are shown in pieces of this length. */
 const longestLine = 1 << 20;
 
+type Line = Pick<TaskLine, 'text' | 'dropped'>;
+
 interface TaskReader {
   read(toTheEnd: boolean): Promise<void>;
 }
@@ -94,9 +98,13 @@ function createReader(
   let first = true;
   /** Whether the next line is still too old. */
   let isOld = false;
-  const emit = (text: string) => {
-    if (isOld) isOld = (timeOfLine(text) ?? 0) < (since ?? 0);
-    if (!isOld) onLine({ taskId: sandbox.taskId, stream, text });
+  /** Dropped output is only mentioned if the line after it isn't too old. */
+  let notice: Line | undefined;
+  const emit = (line: Line) => {
+    if (isOld && line.dropped === undefined) isOld = (timeOfLine(line.text) ?? 0) < (since ?? 0);
+    if (!isOld)
+      for (const each of notice ? [notice, line] : [line]) onLine({ taskId: sandbox.taskId, stream, ...each });
+    notice = isOld && line.dropped !== undefined ? line : undefined;
   };
   const skipOld = async (time: number) => {
     const [{ offset: size }, changed = 0] = await Promise.all([
@@ -111,20 +119,26 @@ function createReader(
       .some((line) => timeOfLine(line) !== undefined);
   };
   /** Passes on whole lines piece by piece, since a file may be larger than the memory. */
-  const readOn = async (toTheEnd: boolean, take: (line: string) => void): Promise<void> => {
-    for (;;) {
+  const readOn = async (toTheEnd: boolean, take: (line: Line) => void): Promise<void> => {
+    // A task may write faster than this reads, so a long reading ends at the size that the file had early on.
+    for (let pieces = 0, end = Number.POSITIVE_INFINITY; offset < end; pieces++) {
+      if (pieces === 2) end = (await mesos.read(sandbox, stream, -1)).offset;
       const piece = await readPiece(readerOf(mesos, sandbox), stream, offset);
       if (piece.next === offset) break;
       offset = piece.next;
+      if (piece.dropped > 0) {
+        if (pending) flush(take);
+        take({ text: droppedNotice(piece.dropped, stream), dropped: piece.dropped });
+      }
       const lines = (pending + piece.text).split('\n');
       pending = lines.pop() ?? '';
-      lines.forEach(take);
+      for (const text of lines) take({ text });
       if (pending.length > longestLine) flush(take);
     }
     if (toTheEnd && pending) flush(take);
   };
-  const flush = (take: (line: string) => void) => {
-    take(pending);
+  const flush = (take: (line: Line) => void) => {
+    take({ text: pending });
     pending = '';
   };
   return {
@@ -136,7 +150,7 @@ function createReader(
       }
       first = false;
       offset = Math.max(offset, await tailOffset(mesos, sandbox, stream, tail));
-      const last: string[] = [];
+      const last: Line[] = [];
       await readOn(toTheEnd, (line) => {
         last.push(line);
         if (last.length > tail) last.shift();
@@ -167,7 +181,10 @@ async function tailOffset(
   for (let newlines = 0; begin > 0 && newlines <= count; ) {
     const length = Math.min(maxReadBytes, begin);
     begin -= length;
-    newlines += (await mesos.read(sandbox, file, begin, length)).data.split('\n').length - 1;
+    const { data, offset } = await mesos.read(sandbox, file, begin, length);
+    // All before it was dropped.
+    if (offset > begin) return 0;
+    newlines += data.split('\n').length - 1;
   }
   return begin;
 }

@@ -1,6 +1,6 @@
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
 import { retry, sleep } from '../../support/retry.ts';
-import { readPiece, withoutAgentLines } from './files.ts';
+import { droppedNotice, readPiece, withoutAgentLines } from './files.ts';
 import { readerOf } from './logs.ts';
 
 export type OnOutput = (text: string, stream: 'stdout' | 'stderr') => void;
@@ -49,9 +49,10 @@ function copier(
   let offset = 0;
   return async () => {
     for (;;) {
-      const { text, next } = await readPiece(read, stream, offset);
+      const { text, next, dropped } = await readPiece(read, stream, offset);
       if (next === offset) return;
       offset = next;
+      if (dropped > 0) onOutput(`${droppedNotice(dropped, stream)}\n`, 'stderr');
       const own = stream === 'stderr' ? withoutAgentLines(text) : text;
       if (own) onOutput(own, stream);
     }

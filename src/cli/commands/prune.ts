@@ -1,30 +1,37 @@
+import { type ClusterSandboxes, findEndedSandboxes, removeEndedSandboxes } from '../../cluster/ended-sandboxes.ts';
 import { type PrunedClusters, pruneOwned } from '../../cluster/prune.ts';
-import { describeRemnant, findRemnants, removeRemnant } from '../../cluster/remnants.ts';
+import { describeRemnant, findRemnants, type Remnant, removeRemnant } from '../../cluster/remnants.ts';
 import { endLeftCommands } from '../../fixture/left-commands.ts';
 import { exitCodes, messageOf } from '../../support/errors.ts';
+import { sizeText } from '../../support/size-text.ts';
 import { clusterContext } from '../open-cluster.ts';
 import { type CommandContext, textOption } from '../spec.ts';
-import { confirm } from '../terminal/ask.ts';
+import { canAsk, confirm } from '../terminal/ask.ts';
 
 interface Pruned extends PrunedClusters {
   /** The removed clusters whose data is kept, if there are any. */
   keptData?: string[];
+  /** The removed sandboxes of ended tasks by cluster, if there are any; `failures` says why some are left. */
+  sandboxes?: { name: string; count: number; bytes: number; failures: string[] }[];
 }
 
 /**
- * `prune`: removes what crashed commands and tests left behind, after asking; `prune --test`: removes clusters of tests
- * whose process has ended, without asking.
+ * `prune`: removes what crashed commands and tests left behind and the sandboxes of ended tasks, after asking;
+ * `prune --test`: removes clusters of tests whose process has ended, without asking.
  */
 export async function run(context: CommandContext): Promise<number> {
-  const result: Pruned = context.options.test === true ? await pruneTests(context) : await pruneRemnants(context);
-  const { removed, failed, keptData } = result;
+  const result: Pruned = context.options.test === true ? await pruneTests(context) : await pruneLeftovers(context);
+  const { removed, failed, keptData, sandboxes = [] } = result;
   for (const { name, reason } of failed) context.progress.warn(`'${name}' was not removed: ${reason}`);
   const kept = keptData ? ` The data of ${keptData.join(', ')} is kept for the next \`up\`.` : '';
-  context.output.result(
-    result,
-    removed.length > 0 ? `Removed ${removed.join(', ')}.${kept}` : 'There was nothing to remove.',
-  );
-  return failed.length > 0 ? exitCodes.unexpected : exitCodes.ok;
+  const failures = sandboxes.flatMap(({ name, failures }) => failures.map((why) => `'${name}' are left on ${why}`));
+  for (const failure of failures) context.progress.warn(`Sandboxes of ${failure}`);
+  const lines = [
+    ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${kept}`] : []),
+    ...sandboxes.filter(({ count }) => count > 0).map((each) => `Removed ${amountOf(each)} from ${each.name}.`),
+  ];
+  context.output.result(result, lines.join('\n') || 'Nothing was removed.');
+  return failed.length + failures.length > 0 ? exitCodes.unexpected : exitCodes.ok;
 }
 
 async function pruneTests(context: CommandContext): Promise<PrunedClusters> {
@@ -34,12 +41,46 @@ async function pruneTests(context: CommandContext): Promise<PrunedClusters> {
   return pruneOwned(clusterContext(context), ({ id }) => id === owner);
 }
 
-async function pruneRemnants(context: CommandContext): Promise<Pruned> {
+async function pruneLeftovers(context: CommandContext): Promise<Pruned> {
   const clusters = clusterContext(context);
   const remnants = await findRemnants(clusters);
+  const names = remnants.map(({ name }) => name);
+  const all = await findEndedSandboxes(clusters, names);
+  for (const cluster of all) noteSkipped(context, cluster);
+  const found = all.filter(({ count }) => count > 0);
+  const lines = [...remnants.map(describeRemnant), ...found.map(describeSandboxes)];
+  if (lines.length === 0) return { removed: [], failed: [] };
+  // Nearly every cluster has ended tasks, and scripts count on success unless there are remnants.
+  if (remnants.length === 0 && !context.globals.yes && !canAsk(context)) {
+    for (const line of [...lines, '`devcluster prune --yes` removes them.']) context.progress.note(line);
+    return { removed: [], failed: [] };
+  }
+  await confirm(context, `Remove ${remnants.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);
+  const result = await pruneRemnants(context, remnants);
+  const sandboxes = await Promise.all(
+    found.map(async (cluster) => ({ name: cluster.name, ...(await removeEndedSandboxes(cluster, context.signal)) })),
+  );
+  return sandboxes.length > 0 ? { ...result, sandboxes } : result;
+}
+
+function amountOf({ count, bytes }: { count: number; bytes: number }): string {
+  return `${count === 1 ? '1 sandbox of an ended task' : `${count} sandboxes of ended tasks`} (${sizeText(bytes)})`;
+}
+
+function describeSandboxes(cluster: ClusterSandboxes): string {
+  return `${cluster.name}: only ${amountOf(cluster)}, output included; the cluster and its volumes stay`;
+}
+
+function noteSkipped({ progress }: CommandContext, { name, skipped }: ClusterSandboxes): void {
+  for (const reason of new Set(skipped.map(({ why }) => why))) {
+    const nodes = skipped.filter(({ why }) => why === reason).map(({ node }) => node);
+    progress.note(`${name}: sandboxes on ${nodes.join(', ')} are skipped: ${reason}.`);
+  }
+}
+
+async function pruneRemnants(context: CommandContext, remnants: readonly Remnant[]): Promise<Pruned> {
+  const clusters = clusterContext(context);
   const result: Pruned = { removed: [], failed: [] };
-  if (remnants.length === 0) return result;
-  await confirm(context, `Remove ${remnants.length === 1 ? 'it' : 'them'}?`, remnants.map(describeRemnant));
   for (const remnant of remnants) {
     const { name, data } = remnant;
     try {

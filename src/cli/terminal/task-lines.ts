@@ -6,9 +6,9 @@ import { createSourceColors } from './source-colors.ts';
 /** Prints the output of tasks, each line after the name of its task; lines from stderr are marked. */
 export function taskLinePrinter({ output }: Pick<CommandContext, 'output'>): (line: TaskLine) => void {
   const paint = createSourceColors(output.color);
-  return ({ taskId, stream, text }) =>
+  return ({ taskId, stream, text, dropped }) =>
     output.event(
-      { source: taskId, stream, text },
+      { source: taskId, stream, text, ...(dropped === undefined ? {} : { dropped }) },
       `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} ${text}`,
     );
 }

@@ -1,4 +1,4 @@
-import { readPiece } from '../../apps/tasks/files.ts';
+import { droppedNotice, readPiece } from '../../apps/tasks/files.ts';
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 import { untilAnswered } from './requests.ts';
 
@@ -6,7 +6,7 @@ export interface FollowOptions {
   signal: AbortSignal;
   /** Whether more may still be written. */
   live(): boolean;
-  /** Called with the number of bytes skipped before the first text. */
+  /** Called with the number of bytes that the file still has before the first text. */
   onSkipped(bytes: number): void;
   /** The text may be empty: then all was read that the file had at first. */
   onText(text: string): void;
@@ -24,15 +24,21 @@ export async function followFile(readOnce: ReadFile, file: string, options: Foll
   const read: ReadFile = (...request) => untilAnswered(() => readOnce(...request), signal, onFailure);
   let { offset: size } = await read(file, -1);
   let offset = Math.max(0, size - tailBytes);
-  onSkipped(offset);
+  const start = offset > 0 ? (await read(file, 0, 0)).offset : 0;
+  // From 0 the first piece says how much was dropped.
+  if (start >= offset) offset = 0;
+  onSkipped(Math.max(0, offset - start));
   let cut = offset > 0;
+  let isInLine = false;
   while (!signal.aborted) {
     const piece = await readPiece(read, file, offset);
     if (piece.next > offset) {
       offset = piece.next;
+      if (piece.dropped > 0) onText(`${isInLine ? '\n' : ''}${droppedNotice(piece.dropped, file)}\n`);
       // A first line without its beginning is dropped, unless it is the only one.
-      onText(cut ? piece.text.slice(piece.text.indexOf('\n') + 1) : piece.text);
+      onText(cut && piece.dropped === 0 ? piece.text.slice(piece.text.indexOf('\n') + 1) : piece.text);
       cut = false;
+      isInLine = !piece.text.endsWith('\n');
       // A busy program may write faster than the page reads.
       if (offset >= size) onText('');
       continue;

@@ -12,6 +12,7 @@ import type { StatusUpdates } from './master/updates.ts';
 import type { RunningCommand } from './processes/commands.ts';
 import type { AgentExecutor, AgentTask } from './records.ts';
 import type { SandboxGc } from './sandbox/gc.ts';
+import type { OutputBudget } from './sandbox/output-budget.ts';
 import { type AgentEnvironment, pidOf, taskPath } from './tasks/environment.ts';
 import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
@@ -34,6 +35,7 @@ export interface Agent {
   /** undefined: tasks with images can't run. */
   readonly docker: DockerContainerizer | undefined;
   readonly gc: SandboxGc;
+  readonly outputBudget: OutputBudget;
   /** Makes the ports of all tasks reachable from the laptop; undefined if they are anyway. */
   readonly openPorts: (() => Promise<void>) | undefined;
   /** The tasks that run, except those of custom executors. */

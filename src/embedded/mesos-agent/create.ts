@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { megabyte } from '../../protocols/budgets.ts';
 import { scalarOf } from '../../protocols/mesos/resources.ts';
 import { readTaskNames } from '../../protocols/mesos/task-names.ts';
 import { readSettings } from '../../protocols/server-settings.ts';
@@ -20,9 +21,10 @@ import { openNamesView } from './names/view.ts';
 import { createCommands } from './processes/commands.ts';
 import { createProcessScans } from './processes/scans.ts';
 import { createUserResolver, giveTo } from './processes/users.ts';
-import { takenPorts } from './records.ts';
+import { endedExecutorsOf, executorsOf, takenPorts } from './records.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
+import { createOutputBudget } from './sandbox/output-budget.ts';
 import { taskPath } from './tasks/environment.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createProber } from './tasks/probe.ts';
@@ -58,6 +60,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     }),
     docker: await loadDocker(base, tools),
     gc: createGc(base),
+    outputBudget: createOutputBudget({ bytes: flags.budgets.output * megabyte, clock, log }),
     openPorts,
     runs: new Map(),
     executors: new Map(),
@@ -71,6 +74,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
   };
   scope.defer(() => {
     agent.updates.pause();
+    agent.outputBudget.close();
     releaseCustom(agent);
     for (const run of agent.runs.values()) run.release();
     agent.runs.clear();
@@ -127,6 +131,7 @@ async function loadDocker({ context, flags, scope, journal }: Base, tools: TaskT
     ...context,
     tools,
     flags: flags.docker,
+    logBytes: flags.budgets.output * megabyte,
     placement: readSettings(context.env),
     ip: flags.ip,
     agentId: () => agentIdOf({ journal }),
@@ -141,9 +146,17 @@ function createGc({ context, flags, journal, scope }: Base): SandboxGc {
     delayMs: flags.gcDelayMs,
     headroom: flags.gcDiskHeadroom,
     diskWatchIntervalMs: flags.diskWatchIntervalMs,
+    budgets: flags.budgets,
     clock: context.appClock,
     log: context.log,
-    onRemoved: (container) => journal.record({ k: 'executor-forgotten', container }),
+    inUse() {
+      const running = [...executorsOf(journal.records)].filter(({ endedAt }) => endedAt === undefined);
+      return new Set(running.map(({ directory }) => directory));
+    },
+    onRemoved(directories) {
+      const known = endedExecutorsOf(journal.records).filter(({ directory }) => directories.has(directory));
+      journal.recordAll(known.map(({ containerId }) => ({ k: 'executor-forgotten', container: containerId })));
+    },
   });
   scope.defer(() => gc.close());
   return gc;

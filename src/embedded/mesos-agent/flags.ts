@@ -1,10 +1,12 @@
 import { hostname as systemHostname } from 'node:os';
 import { resolve } from 'node:path';
+import { defaultBudgets } from '../../protocols/budgets.ts';
 import { parseAttributes } from '../../protocols/mesos/attributes.ts';
 import { type FlagDefaults, type MesosFlags, named, readMesosFlags } from '../../protocols/mesos/flags.ts';
 import { parseZkUrl, type ZkUrl } from '../../protocols/mesos/leader.ts';
 import { addResources, parseResources } from '../../protocols/mesos/resources.ts';
 import type { DomainInfo, Resource } from '../../protocols/mesos/types.ts';
+import { readSettings } from '../../protocols/server-settings.ts';
 import { FlagError } from '../../support/flags.ts';
 import { parseContainerDns } from './docker/dns.ts';
 
@@ -181,6 +183,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     ...offered(flags),
     ...times(flags),
     ...folders(flags, workDir),
+    budgets: { ...defaultBudgets, ...readSettings(env).budgets },
     switchUser: text('switch_user') === 'true',
     httpCommandExecutor: text('http_command_executor') === 'true',
     reconfigurationPolicy: policy as 'equal' | 'additive',

@@ -11,7 +11,7 @@ import { type AgentFlags, parseAgentFlags } from './flags.ts';
 import { createAgentHttp } from './http/server.ts';
 import { joinCluster } from './master/registration.ts';
 import { endFrameworks } from './messages.ts';
-import { isAlive } from './records.ts';
+import { endedExecutorsOf, isAlive } from './records.ts';
 import { recover } from './recovery.ts';
 
 /**
@@ -72,7 +72,7 @@ async function recoverTasks(agent: Agent): Promise<void> {
   docker?.tidy((containerId) => isAlive(records, containerId));
   void agent.openPorts?.();
   agent.recoveryMs = context.clock.monotonic() - began;
-  for (const framework of [...records.frameworks.values(), ...records.completedFrameworks])
-    for (const { directory, containerId, endedAt } of framework.completedExecutors)
-      gc.add(directory, containerId, endedAt ?? agent.startedAt);
+  gc.recover(
+    endedExecutorsOf(records).map(({ directory, endedAt }) => ({ directory, endedAt: endedAt ?? agent.startedAt })),
+  );
 }

@@ -312,6 +312,14 @@ export function* executorsOf(records: AgentRecords): Iterable<AgentExecutor> {
   for (const framework of records.frameworks.values()) yield* framework.executors.values();
 }
 
+/** The executors that have ended, as far as they are still known. */
+export function endedExecutorsOf(records: AgentRecords): AgentExecutor[] {
+  return [...records.frameworks.values(), ...records.completedFrameworks].flatMap((framework) => [
+    ...framework.completedExecutors,
+    ...[...framework.executors.values()].filter(({ endedAt }) => endedAt !== undefined),
+  ]);
+}
+
 /** Whether the container of an executor or of one of its tasks may still run. */
 export function isAlive(records: AgentRecords, containerId: string): boolean {
   return [...executorsOf(records)].some(

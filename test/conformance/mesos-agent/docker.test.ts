@@ -241,6 +241,30 @@ describe('an agent that restarts', () => {
     expect(master.statesOf('stays')).toEqual(['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_KILLED']);
   });
 
+  test('repeats no output after the engine has rotated its logs, and says when some is missing', async () => {
+    const first = await startOwn();
+    for (const id of ['whole', 'gap']) {
+      launch(id);
+      await master.update(id, 'TASK_RUNNING');
+      for (const text of ['one\n', 'two\n']) docker.write(docker.of(id), 'stdout', text);
+      await eventually(async () => expect(await output(id)).toBe('one\ntwo\n'));
+    }
+    await first.service.stop();
+    for (const id of ['whole', 'gap']) {
+      for (const text of ['three\n', 'four\n']) docker.write(docker.of(id), 'stdout', text);
+      docker.of(id).output.splice(0, id === 'gap' ? 3 : 1);
+    }
+    await startOwn();
+    await eventually(async () => expect(await output('gap')).toBe('one\ntwo\nfour\n'));
+    for (const id of ['whole', 'gap']) {
+      docker.end(docker.of(id), 0);
+      await master.update(id, 'TASK_FINISHED');
+    }
+    expect([await output('whole'), await output('whole', 'stderr')]).toEqual(['one\ntwo\nthree\nfour\n', '']);
+    expect(await output('gap')).toBe('one\ntwo\nfour\n');
+    expect(await output('gap', 'stderr')).toMatch(/^devcluster: older output may be missing[^\n]*\n$/);
+  });
+
   test('reports a container that ended with its node as killed on request', async () => {
     const first = await startOwn();
     launch('stopped');
@@ -454,6 +478,24 @@ describe('the containers of a pod', () => {
     goOn();
     await Promise.all([starting, master.update('only', 'TASK_KILLED'), master.hears('EXECUTOR_EXITED')]);
   });
+});
+
+test("the engine's copy of the output has the budget, unless a task's parameters say otherwise", async () => {
+  await scene.start(
+    { containerizers: 'docker,mesos', docker_socket: docker.socketPath },
+    { DEVCLUSTER_AGENT_BUDGETS: '{"output":2}' },
+  );
+  const logsWith = async (id: string, ...parameters: { key: string; value: string }[]) => {
+    launch(id, '', { container: { type: 'DOCKER', docker: { image: 'image:1', network: 'HOST', parameters } } });
+    await master.update(id, 'TASK_RUNNING');
+    return (docker.of(id).request.HostConfig as { LogConfig?: object }).LogConfig;
+  };
+  const limits = { 'max-size': '1048576', 'max-file': '2' };
+  const json = (Config: object) => ({ Type: 'json-file', Config });
+  expect(await logsWith('plain')).toEqual(json(limits));
+  expect(await logsWith('tagged', { key: 'log-opt', value: 'tag=a' })).toEqual(json({ ...limits, tag: 'a' }));
+  expect(await logsWith('sized', { key: 'log-opt', value: 'max-size=1g' })).toEqual(json({ 'max-size': '1g' }));
+  expect(await logsWith('driver', { key: 'log-driver', value: 'local' })).toEqual({ Type: 'local' });
 });
 
 test('an ended container is removed after its delay, also after a restart of the agent', async () => {

@@ -34,8 +34,10 @@ describe('the record of a released version', () => {
     expect(migrateClusterRecord(begun)).not.toHaveProperty('plan');
   });
 
-  it('b77af15 stays as it is, and so does one that was migrated before', () => {
-    expect(migrateClusterRecord(stored('b77af15'))).toEqual(stored('b77af15'));
+  it('b77af15 only gets the default budgets, and one that was migrated before stays as it is', () => {
+    const record = stored('b77af15');
+    const { budgets } = applyDefaults({}, 'demo');
+    expect(migrateClusterRecord(record)).toEqual({ ...record, config: { ...record.config, budgets } });
     const once = migrateClusterRecord(stored('57d14b0'));
     expect(migrateClusterRecord(once)).toEqual(once);
   });

@@ -78,7 +78,7 @@ export interface Engine {
   /** Removes the container with its anonymous volumes, even if it is running or doesn't exist. */
   remove(container: string): Promise<void>;
   list(labels: Readonly<Record<string, string>>): Promise<ContainerSummary[]>;
-  /** The container's output, framed unless it has a terminal; with `follow` also further output until it ends. */
+  /** The container's output, see `createMessageParser`; with `follow` also further output until it ends. */
   logs(container: string, follow: boolean, signal: AbortSignal): Promise<IncomingMessage>;
   /** Reports events of containers with these labels; resolves when the stream of events has begun. */
   events(
@@ -134,7 +134,7 @@ export function createEngine(socketPath: string): Engine {
     },
     list: (labels) => listContainers(engine, labels),
     logs: (container, follow, signal) =>
-      stream(engine, `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1`, signal),
+      stream(engine, `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1`, signal),
     async events(labels, actions, signal) {
       const query = filters(labels, { type: ['container'], event: actions });
       return jsonLines<EngineEvent>(await stream(engine, `/events?filters=${query}`, signal));

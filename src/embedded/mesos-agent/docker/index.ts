@@ -40,6 +40,8 @@ export interface DockerContainerizer {
 export interface DockerContainerizerOptions {
   tools: TaskTools;
   flags: DockerFlags;
+  /** The budget for the engine's copy of a container's output. */
+  logBytes: number;
   placement: Placement;
   /** The agent's own address. */
   ip: string;
@@ -96,6 +98,7 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     ip: options.ip,
     agentId: options.agentId,
     flags,
+    logBytes: options.logBytes,
     ownLabels,
     nameOf,
     fetchImage: images.fetch,

@@ -12,6 +12,7 @@ import type { TaskSpec } from '../tasks/task-spec.ts';
 import { giveVolumes, readSecret } from '../tasks/volumes.ts';
 import { createContainer, exitCodeOf } from './create-container.ts';
 import { nodeContainer } from './group-network.ts';
+import { limitedLogs } from './log-limits.ts';
 import { type LogSizes, logSizes } from './logs.ts';
 import { mesosContainer } from './mesos-container.ts';
 import { prepareMounts, volumeMounts } from './mounts.ts';
@@ -35,6 +36,8 @@ export async function startContainer(
   const { joined, describe } = await (isDockers(spec.task) ? prepareDockers(task, killed) : prepareMesos(task, killed));
   const sizes = await logSizes(spec.directory);
   const described = describe(labelsOf(task, sizes));
+  const { HostConfig } = described.request;
+  HostConfig.LogConfig = limitedLogs(HostConfig.LogConfig, docker.logBytes);
   const launched = launch(task, described, killed, onPrepared);
   try {
     return { id: await untilAborted(launched, killed), at: described, joined, sizes };

@@ -109,6 +109,7 @@ function awaitSubscription({ context }: Agent, run: ExecutorRun, ms: number, rea
 }
 
 function watch(agent: Agent, run: ExecutorRun, program: RunningCommand): void {
+  agent.outputBudget.watch(run.executor.directory);
   void program.exited.then((end) => {
     const status = !end ? 0 : 'status' in end ? end.status << 8 : 9;
     const seconds = agent.flags.executorRegistrationTimeoutMs / 1000;

@@ -8,6 +8,7 @@ import { openRegular } from '../../../support/files.ts';
 import { createLimiter } from '../../../support/limiter.ts';
 import type { AgentExecutor, AgentFramework, AgentRecords } from '../records.ts';
 import { resolveInside } from '../sandbox/resolve-inside.ts';
+import { rewriteCount, startOf } from '../sandbox/trim.ts';
 
 /** An entry of a folder; `path` is below the requested path. */
 interface FileInfo {
@@ -40,15 +41,25 @@ export interface Files {
   roots(): Map<string, string>;
   /** Lists a folder, or only some entries if there are very many. A link out of the root is shown as a link. */
   browse(path: string): Promise<FileInfo[]>;
-  /** Reads at most 16 pages; without an offset only the size. */
-  read(path: string, offset: number | undefined, length: number | undefined): Promise<{ data: Buffer; size: number }>;
-  /** Opens a file for sending it whole; the caller closes it. */
+  /**
+   * Reads at most 16 pages; without an offset only the size. If the output at the offset was dropped, it reads the
+   * oldest that is left.
+   */
+  read(path: string, offset: number | undefined, length: number | undefined): Promise<Page & { size: number }>;
+  /** Opens a file for sending all that it has; the caller closes it. */
   open(path: string): Promise<OpenFile>;
 }
 
+interface Page {
+  data: Buffer;
+  /** Where the data begins. */
+  offset: number;
+}
+
 interface OpenFile {
+  /** Without dropped output. */
   size: number;
-  /** The bytes up to `size`. @throws Error when the file has become shorter */
+  /** That many bytes. @throws Error when the file was truncated or trimmed meanwhile */
   pages(): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
@@ -110,14 +121,14 @@ export function createFiles(
     const stats = await lstat(real).catch(notFound);
     if (stats.isDirectory()) throw new FilesError(400, `Cannot ${whatFor} a directory.\n`);
     // Pipes, devices and such have no content to show.
-    return { file: await openRegular(real).catch(notFound), size: stats.size };
+    return { file: await openRegular(real).catch(notFound), real, size: stats.size };
   };
 
   const read = async (path: string, offset: number | undefined, length = maxReadBytes) => {
-    const { file, size } = await open(path, 'read');
+    const { file, real, size } = await open(path, 'read');
     try {
-      if (offset === undefined || offset >= size) return { data: Buffer.alloc(0), size };
-      return { data: await readPage(file, offset, Math.min(length, size - offset)), size };
+      if (offset === undefined || offset >= size) return { data: Buffer.alloc(0), offset: offset ?? size, size };
+      return await readKept(file, real, offset, length);
     } finally {
       await file.close();
     }
@@ -128,13 +139,14 @@ export function createFiles(
     browse: (path) => inTurn(async () => list(await resolve(path), path)),
     read: (path, offset, length) => inTurn(() => read(path, offset, length)),
     async open(path) {
-      const { file, size } = await inTurn(() => open(path, 'download'));
+      const { file, real, size } = await inTurn(() => open(path, 'download'));
+      const start = startOf(real, size);
       return {
-        size,
+        size: size - start,
         async *pages() {
-          for (let at = 0; at < size; ) {
-            const page = await inTurn(() => readPage(file, at, size - at));
-            if (page.length === 0) throw new Error(`${path} was truncated`);
+          for (let at = start; at < size; ) {
+            const { data: page, offset } = await inTurn(() => readKept(file, real, at, size - at));
+            if (page.length === 0 || offset !== at) throw new Error(`${path} was truncated`);
             yield page;
             at += page.length;
           }
@@ -158,6 +170,18 @@ async function list(place: Place, path: string): Promise<FileInfo[]> {
     if (entry) infos.push(toInfo(join(path, name), entry, users));
   }
   return infos.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Reads from the offset on, or from the oldest output that is left. The file may be trimmed at any time. */
+async function readKept(file: FileHandle, path: string, from: number, length: number) {
+  for (let offset = from; ; ) {
+    const rewrites = rewriteCount();
+    const data = await readPage(file, offset, length);
+    const { size } = await file.stat();
+    const start = startOf(path, size);
+    if (start <= offset && rewrites === rewriteCount()) return { data, offset, size };
+    offset = Math.max(offset, start);
+  }
 }
 
 async function readPage(file: FileHandle, offset: number, length: number): Promise<Buffer> {

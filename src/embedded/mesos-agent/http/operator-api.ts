@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { acceptedEncoding, encodedAnswer, readCall, requireMethod } from '../../../protocols/mesos/api-content.ts';
+import { maxReadBytes } from '../../../protocols/mesos/files.ts';
 import { type AgentCall, type AgentCallType, type ExecutorInfo, isTerminal } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { type HttpAnswer, HttpError, type HttpRequest, type handled } from '../../../support/http-server.ts';
@@ -99,7 +100,10 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
   async READ_FILE({ read_file }, { files }) {
     const { path, offset, length } = read_file!;
     if (offset < 0 || (length ?? 0) < 0) throw new HttpError(400, 'Negative offset or length');
-    const { data, size } = await files.read(path, offset, length).catch(refused);
+    const { size, ...page } = await files.read(path, offset, length).catch(refused);
+    // This answer can't name another offset, so dropped output is zeros, as in the file.
+    const dropped = Math.min(page.offset - offset, length ?? maxReadBytes, maxReadBytes);
+    const data = page.offset > offset ? Buffer.alloc(dropped) : page.data;
     return { size, data: data.toString('base64') };
   },
 };

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { endedSandboxesPath } from '../../../protocols/budgets.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { readSettings } from '../../../protocols/server-settings.ts';
 import {
@@ -44,8 +45,6 @@ export function createAgentHttp(agent: Agent): HttpServer {
   const shown = (make: (request: HttpRequest) => object | Promise<object>): HttpHandler => {
     return async (request) => ({ status: 200, body: await make(request) });
   };
-  const file = (handle: (request: HttpRequest, response: ServerResponse, path: string) => ReturnType<HttpHandler>) =>
-    withPath(handle);
 
   return createHttpServer({
     log,
@@ -86,7 +85,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
       any(own('/mesos\\.internal\\.(?<name>\\w+)'), (request, response) => executorMessage(request, response, agent)),
       any(
         plain('/files/browse'),
-        file(async (_request, _response, path) => {
+        withPath(async (_request, _response, path) => {
           const infos = await files.browse(path);
           return {
             status: 200,
@@ -104,18 +103,33 @@ export function createAgentHttp(agent: Agent): HttpServer {
       ),
       any(
         plain('/files/read'),
-        file((request, _response, path) => readFile(request, files, path)),
+        withPath((request, _response, path) => readFile(request, files, path)),
       ),
       any(
         plain('/files/download'),
-        file((_request, response, path) => download(response, files, path)),
+        withPath((_request, response, path) => download(response, files, path)),
       ),
       any(
         plain('/files/debug'),
         shown(() => Object.fromEntries([...files.roots()].sort())),
       ),
+      ...endedSandboxRoutes(agent, ready),
     ],
   });
+}
+
+function endedSandboxRoutes({ gc }: Agent, ready: (handler: HttpHandler) => HttpHandler): Route[] {
+  const path = new RegExp(`^${endedSandboxesPath}$`);
+  const prune: HttpHandler = async ({ query }) => {
+    const until = query.get('until');
+    if (until !== null && !/^\d+(\.\d+)?$/.test(until))
+      return { status: 400, body: `Failed to parse until: '${until}'.\n` };
+    return { status: 200, body: await gc.prune(until === null ? undefined : Number(until)) };
+  };
+  return [
+    { method: 'GET', path, handler: ready(async () => ({ status: 200, body: await gc.survey() })) },
+    { method: 'DELETE', path, handler: ready(prune) },
+  ];
 }
 
 function openSessions(agent: Agent): Sessions {
@@ -169,10 +183,9 @@ async function readFile(request: HttpRequest, files: Files, path: string): Promi
     if (value < 0) throw new FilesError(400, `Negative ${name} provided: ${text}.\n`);
     return value;
   };
-  const offset = number('offset');
-  const { data, size } = await files.read(path, offset, number('length'));
+  const { data, offset, size } = await files.read(path, number('offset'), number('length'));
   // Without an offset the answer has the file's end, from where a reader can go on.
-  const body = { data: pageText(data, (offset ?? 0) + data.length < size), offset: offset ?? size };
+  const body = { data: pageText(data, offset + data.length < size), offset };
   return { status: 200, body };
 }
 

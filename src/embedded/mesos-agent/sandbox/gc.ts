@@ -1,14 +1,28 @@
-import { readdir, rm, rmdir, statfs } from 'node:fs/promises';
+import { lstat, lutimes, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { type Budgets, type EndedSandboxes, megabyte } from '../../../protocols/budgets.ts';
+import {
+  batchesOf,
+  findSandboxes,
+  measure,
+  removeEmptyParents,
+  removeSandboxes,
+} from '../../../protocols/mesos/ended-sandboxes.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
+import { createLimiter, type Limiter } from '../../../support/limiter.ts';
 import type { Logger } from '../../../support/logger.ts';
-import { removeTreeCommand } from '../../../support/remove-tree.ts';
-import { runProgram } from '../processes/programs.ts';
+import { bytesOf, type EndedSandbox, graceMs, surplusOf } from './retention.ts';
 
-/** Removes the sandboxes of ended executors after a time, or earlier when the disk fills up. */
+/** Removes the sandboxes of ended executors after a time, or earlier when they exceed a budget or the disk fills up. */
 export interface SandboxGc {
-  /** @param endedAt milliseconds since 1970 */
-  add(directory: string, containerId: string, endedAt: number): void;
+  /** Adds the sandbox of an executor that has just ended. @param endedAt milliseconds since 1970 */
+  add(directory: string, endedAt: number): void;
+  /** Adds those that the journal has. The others of earlier agents are found on the disk a little later. */
+  recover(known: readonly EndedSandbox[]): void;
+  /** What `prune` would remove now. */
+  survey(): Promise<EndedSandboxes>;
+  /** Removes all that had ended by then; by default now. */
+  prune(until?: number): Promise<EndedSandboxes>;
   readonly counts: { pending: number; succeeded: number; failed: number };
   /** The maximum age of a sandbox at the current disk usage, in milliseconds. */
   readonly maxAgeMs: number;
@@ -20,80 +34,63 @@ export interface SandboxGcOptions {
   delayMs: number;
   headroom: number;
   diskWatchIntervalMs: number;
+  budgets: Pick<Budgets, 'endedSandboxes' | 'endedSandboxCount'>;
   clock: Clock;
   log: Logger;
-  onRemoved: (containerId: string) => void;
+  /** The sandboxes of the executors that haven't ended, whether they exist already or not. */
+  inUse: () => Set<string>;
+  onRemoved: (directories: ReadonlySet<string>) => void;
 }
 
-/** Longer timers aren't possible. */
-const longestTimerMs = 2 ** 31 - 1;
+interface Collector extends SandboxGcOptions {
+  /** By directory. */
+  readonly ended: Map<string, EndedSandbox>;
+  readonly counts: { succeeded: number; failed: number };
+  readonly closing: AbortController;
+  /** One pass at a time. */
+  readonly inTurn: Limiter;
+  maxAgeMs: number;
+  /** Whether the disk may have sandboxes that `ended` lacks. */
+  needsScan: boolean;
+  next: { at: number; cancel: Cancel } | undefined;
+}
 
-/** Source: Slave::age and gc.cpp of Apache Mesos. */
+/** Source: Slave::age and gc.cpp of Apache Mesos, which has no budgets. */
 export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
-  const { clock, log } = options;
-  const left = new Map<string, { containerId: string; endedAt: number }>();
-  const counts = { pending: 0, succeeded: 0, failed: 0 };
-  let maxAgeMs = options.delayMs;
-  let cancelNext: Cancel | undefined;
-  let busy = false;
-  const closing = new AbortController();
-
-  const collect = async () => {
-    cancelNext?.();
-    cancelNext = undefined;
-    if (busy) return;
-    busy = true;
-    for (const [directory, { containerId, endedAt }] of left) {
-      if (closing.signal.aborted || endedAt + maxAgeMs > clock.now()) continue;
-      left.delete(directory);
-      await removeRun(directory, closing.signal).then(
-        () => counts.succeeded++,
-        (error) => {
-          if (closing.signal.aborted) return;
-          counts.failed++;
-          log.warn('a sandbox could not be removed', { directory, error });
-        },
-      );
-      if (!closing.signal.aborted) options.onRemoved(containerId);
-    }
-    counts.pending = left.size;
-    busy = false;
-    schedule();
+  const { clock } = options;
+  const gc: Collector = {
+    ...options,
+    ended: new Map(),
+    counts: { succeeded: 0, failed: 0 },
+    closing: new AbortController(),
+    inTurn: createLimiter(1),
+    maxAgeMs: options.delayMs,
+    needsScan: true,
+    next: undefined,
   };
-
-  const schedule = () => {
-    if (closing.signal.aborted || left.size === 0) return;
-    const oldest = Math.min(...[...left.values()].map(({ endedAt }) => endedAt));
-    const wait = Math.min(longestTimerMs, Math.max(0, oldest + maxAgeMs - clock.now()) + 1000);
-    cancelNext?.();
-    cancelNext = clock.after(wait, () => void collect());
-  };
-
-  const cancelWatch = clock.every(options.diskWatchIntervalMs, () => {
-    if (left.size === 0) return;
-    statfs(options.workDir).then(
-      ({ blocks, bavail }) => {
-        maxAgeMs = maxAge(options.delayMs, options.headroom, blocks === 0 ? 0 : 1 - bavail / blocks);
-        void collect();
-      },
-      () => {},
-    );
-  });
-
+  const cancelWatch = clock.every(options.diskWatchIntervalMs, () => void watchDisk(gc));
   return {
-    counts,
+    get counts() {
+      return { ...gc.counts, pending: gc.ended.size };
+    },
     get maxAgeMs() {
-      return maxAgeMs;
+      return gc.maxAgeMs;
     },
-    add(directory, containerId, endedAt) {
-      left.set(directory, { containerId, endedAt });
-      counts.pending = left.size;
-      // All have the same delay, so a new one is never due first.
-      if (!cancelNext) schedule();
+    add(directory, endedAt) {
+      gc.ended.set(directory, { directory, endedAt });
+      // For the next agent: the journal only has the newest.
+      lutimes(directory, endedAt / 1000, endedAt / 1000).catch(() => {});
+      collectAt(gc, endedAt + Math.min(graceMs, gc.maxAgeMs));
     },
+    recover(known) {
+      for (const sandbox of known) gc.ended.set(sandbox.directory, sandbox);
+      collectAt(gc, clock.now() + Math.min(graceMs, gc.maxAgeMs));
+    },
+    survey: () => gc.inTurn(() => survey(gc)),
+    prune: (until = clock.now()) => gc.inTurn(() => prune(gc, until)),
     close() {
-      closing.abort(new Error('the agent stops'));
-      cancelNext?.();
+      gc.closing.abort(new Error('the agent stops'));
+      gc.next?.cancel();
       cancelWatch();
     },
   };
@@ -104,20 +101,133 @@ export function maxAge(delayMs: number, headroom: number, usage: number): number
   return delayMs * Math.max(0, 1 - headroom - usage);
 }
 
-/** Removes the folder of a run, and parent folders that are empty then. */
-async function removeRun(directory: string, signal: AbortSignal): Promise<void> {
-  // A task may leave millions of files, whose removal would block this process's threads.
-  await runProgram(removeTreeCommand([directory]), signal);
-  const runs = dirname(directory);
-  try {
-    // `latest` is a broken link exactly when there is no newer run.
-    if ((await readdir(runs)).some((name) => name !== 'latest')) return;
-    await rm(runs, { recursive: true });
-    const executors = dirname(dirname(runs));
-    await rmdir(dirname(runs));
-    await rmdir(executors);
-    await rmdir(dirname(executors));
-  } catch {
-    // The folder isn't empty.
+async function watchDisk(gc: Collector): Promise<void> {
+  const disk = gc.ended.size > 0 && (await statfs(gc.workDir).catch(() => undefined));
+  if (!disk) return;
+  gc.maxAgeMs = maxAge(gc.delayMs, gc.headroom, disk.blocks === 0 ? 0 : 1 - disk.bavail / disk.blocks);
+  await collect(gc);
+}
+
+/** Schedules a pass a second after that time, unless an earlier one is due. */
+function collectAt(gc: Collector, at: number): void {
+  if (gc.closing.signal.aborted || (gc.next && gc.next.at <= at)) return;
+  gc.next?.cancel();
+  const cancel = gc.clock.after(Math.max(0, at - gc.clock.now()) + 1000, () => {
+    gc.next = undefined;
+    void collect(gc);
+  });
+  gc.next = { at, cancel };
+}
+
+function collect(gc: Collector): Promise<void> {
+  const surplus = () => {
+    const { endedSandboxCount: maxCount, endedSandboxes } = gc.budgets;
+    const limits = { maxAgeMs: gc.maxAgeMs, maxCount, maxBytes: endedSandboxes * megabyte };
+    return surplusOf(gc.ended.values(), limits, gc.clock.now());
+  };
+  const pass = async () => {
+    if (gc.needsScan) await scan(gc);
+    // What goes by age or count need not be measured.
+    await remove(gc, surplus());
+    const unmeasured = [...gc.ended.values()].filter(({ bytes }) => bytes === undefined);
+    await measureAll(gc, unmeasured);
+    const now = gc.clock.now();
+    await remove(gc, surplus());
+    scheduleNext(gc, now);
+  };
+  return gc.inTurn(pass).catch((error: unknown) => {
+    if (!gc.closing.signal.aborted) gc.log.warn('collecting ended sandboxes failed', { error });
+  });
+}
+
+/** @param decidedAt when the last pass chose what to remove */
+function scheduleNext(gc: Collector, decidedAt: number): void {
+  let at = Number.POSITIVE_INFINITY;
+  for (const { endedAt } of gc.ended.values()) {
+    const wasSpared = endedAt + graceMs > decidedAt;
+    at = Math.min(at, endedAt + gc.maxAgeMs, wasSpared ? decidedAt + graceMs : at);
   }
+  if (Number.isFinite(at)) collectAt(gc, at);
+}
+
+/** Adds the sandboxes on the disk that aren't in use. */
+async function scan(gc: Collector): Promise<void> {
+  const found: EndedSandbox[] = [];
+  for await (const directory of findSandboxes(gc.workDir)) {
+    gc.closing.signal.throwIfAborted();
+    const stats = gc.ended.has(directory) ? undefined : await lstat(directory).catch(() => undefined);
+    if (stats) found.push({ directory, endedAt: Math.min(stats.mtimeMs, gc.clock.now()) });
+  }
+  const inUse = gc.inUse();
+  for (const sandbox of found)
+    if (!inUse.has(sandbox.directory) && !gc.ended.has(sandbox.directory)) gc.ended.set(sandbox.directory, sandbox);
+  gc.needsScan = false;
+}
+
+/** Sandboxes that somebody else has removed are forgotten. */
+async function measureAll(gc: Collector, sandboxes: readonly EndedSandbox[]): Promise<void> {
+  for (const batch of batchesOf(sandboxes, gc.closing.signal)) {
+    const sizes = await measure(batch.map(directoryOf), gc.closing.signal);
+    gc.closing.signal.throwIfAborted();
+    for (const sandbox of batch) sandbox.bytes = sizes.get(sandbox.directory) ?? 0;
+    const gone = batch.filter(({ directory }) => !sizes.has(directory));
+    forget(gc, gone);
+  }
+}
+
+/** One that can't be removed is tried again by `prune`, and by the next agent. */
+async function remove(gc: Collector, sandboxes: readonly EndedSandbox[]) {
+  const result: { removed: EndedSandbox[]; failure?: string } = { removed: [] };
+  for (const all of batchesOf(sandboxes, gc.closing.signal)) {
+    const inUse = gc.inUse();
+    const batch = all.filter(({ directory }) => !inUse.has(directory));
+    const left = await removeSandboxes(gc.workDir, batch.map(directoryOf), gc.closing.signal);
+    gc.closing.signal.throwIfAborted();
+    for (const [directory, reason] of left) {
+      gc.log.warn('a sandbox could not be removed', { directory, reason });
+      result.failure ??= reason;
+    }
+    const removed = batch.filter(({ directory }) => !left.has(directory));
+    for (const { directory } of all) gc.ended.delete(directory);
+    forget(gc, removed);
+    result.removed.push(...removed);
+    gc.counts.succeeded += removed.length;
+    gc.counts.failed += left.size;
+  }
+  return result;
+}
+
+function forget(gc: Collector, gone: readonly EndedSandbox[]): void {
+  if (gone.length === 0) return;
+  // The next run of the same executor may be about to create its sandbox.
+  const needed = new Set([...gc.inUse()].map((directory) => dirname(directory)));
+  for (const { directory } of gone) {
+    gc.ended.delete(directory);
+    if (!needed.has(dirname(directory))) removeEmptyParents(directory);
+  }
+  gc.onRemoved(new Set(gone.map(directoryOf)));
+}
+
+async function survey(gc: Collector): Promise<EndedSandboxes> {
+  await scan(gc);
+  const until = gc.clock.now();
+  await measureAll(gc, endedBy(gc, until));
+  const found = endedBy(gc, until);
+  return { count: found.length, bytes: bytesOf(found), until };
+}
+
+async function prune(gc: Collector, until: number): Promise<EndedSandboxes> {
+  await scan(gc);
+  const unmeasured = endedBy(gc, until).filter(({ bytes }) => bytes === undefined);
+  await measureAll(gc, unmeasured);
+  const { removed, ...failure } = await remove(gc, endedBy(gc, until));
+  return { count: removed.length, bytes: bytesOf(removed), until, ...failure };
+}
+
+function endedBy(gc: Collector, time: number): EndedSandbox[] {
+  return [...gc.ended.values()].filter(({ endedAt }) => endedAt <= time);
+}
+
+function directoryOf({ directory }: EndedSandbox): string {
+  return directory;
 }

@@ -51,8 +51,9 @@ function follow(
   executor: AgentExecutor,
   resumed?: LifeOptions['resumed'],
 ): Promise<void> {
-  const { journal, runs, tools, docker } = agent;
+  const { journal, runs, tools, docker, outputBudget } = agent;
   const spec = specOf(agent, task, executor);
+  outputBudget.watch(spec.directory);
   const run = followTask({
     task,
     spec,
@@ -65,6 +66,7 @@ function follow(
     },
     onOver() {
       runs.delete(task);
+      outputBudget.finish(spec.directory);
       taskEnded(agent, task, executor);
     },
     resumed,
@@ -148,12 +150,13 @@ export function closeIfOver(agent: Agent, executor: AgentExecutor): void {
 /** @param status in the format of wait(2) */
 export function executorEnded(agent: Agent, executor: AgentExecutor, status: number): void {
   const { journal, silenced, endListeners, gc, context } = agent;
-  const { frameworkId: fid, info, directory, containerId } = executor;
+  const { frameworkId: fid, info, directory } = executor;
   const eid = info.executor_id.value;
+  agent.outputBudget.finish(directory);
   if (journal.records.frameworks.get(fid)?.executors.get(eid) === executor) {
     const at = context.appClock.now();
     journal.record({ k: 'executor-end', fid, eid, at });
-    gc.add(directory, containerId, at);
+    gc.add(directory, at);
     // Frameworks aren't told about the executors that only stand for command tasks.
     if (executor.kind !== 'command' && !silenced.has(fid))
       sendToMaster(agent, {

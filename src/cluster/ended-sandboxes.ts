@@ -1,0 +1,109 @@
+import { servicesOf } from '../plan/services.ts';
+import type { NodePlan } from '../plan/types.ts';
+import { type EndedSandboxes, endedSandboxesPath } from '../protocols/budgets.ts';
+import { messageOf, systemCode } from '../support/errors.ts';
+import { httpJson } from '../support/http-client.ts';
+import type { ClusterContext } from './context.ts';
+import { isPlanned, type PlannedRecord } from './record.ts';
+import { isStoppedHere, stoppedSandboxes } from './stopped-sandboxes.ts';
+
+/** The sandboxes of a node's ended tasks. */
+export interface NodeSandboxes {
+  node: string;
+  count: number;
+  bytes: number;
+  /** Removes these, but none that has ended since. */
+  remove(): Promise<Omit<EndedSandboxes, 'until'>>;
+}
+
+/** The same for a cluster. */
+export interface ClusterSandboxes {
+  name: string;
+  count: number;
+  bytes: number;
+  /** Those that have any. */
+  nodes: NodeSandboxes[];
+  /** The nodes that can't tell, and why. */
+  skipped: { node: string; why: string }[];
+}
+
+/** An agent that answers at all does so within this time; one that is paused never does. */
+const answerMs = 3000;
+/** Counting and removing may mean millions of files. */
+const workMs = 600_000;
+const notRunning = "the agent isn't running";
+
+/** The ended sandboxes of all clusters, except those of tests and the given ones. */
+export async function findEndedSandboxes(
+  context: ClusterContext,
+  except: readonly string[],
+): Promise<ClusterSandboxes[]> {
+  const names = (await context.records.names()).filter((name) => !except.includes(name));
+  const records = await Promise.all(names.map((name) => context.records.read(name).catch(() => undefined)));
+  const wanted = records.filter(isPlanned).filter(({ owner, phase }) => !owner && phase !== 'creating');
+  return Promise.all(wanted.map((record) => findIn(context, record)));
+}
+
+async function findIn(context: ClusterContext, { name, phase, plan }: PlannedRecord): Promise<ClusterSandboxes> {
+  const isStopped = await isStoppedHere(context, name).catch(() => false);
+  const find = async (node: NodePlan) => {
+    if (isStopped) return stoppedSandboxes(context, name, node);
+    // The ports of a cluster that doesn't run may be another one's by now.
+    if (phase !== 'up') throw new Error(notRunning);
+    return askAgent(node, context.signal);
+  };
+  const answers = await Promise.all(
+    plan.nodes.filter(hasOwnAgent).map((node) => find(node).catch((error) => ({ node: node.name, why: why(error) }))),
+  );
+  context.signal.throwIfAborted();
+  const nodes = answers.flatMap((answer) => ('count' in answer && answer.count > 0 ? [answer] : []));
+  return {
+    name,
+    count: nodes.reduce((sum, { count }) => sum + count, 0),
+    bytes: nodes.reduce((sum, { bytes }) => sum + bytes, 0),
+    nodes,
+    skipped: answers.filter((answer) => 'why' in answer),
+  };
+}
+
+/** Real agents have no way to remove sandboxes on request. */
+function hasOwnAgent(node: NodePlan): boolean {
+  return servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'embedded');
+}
+
+function why(error: unknown): string {
+  const code = systemCode(error);
+  if (code === 'ECONNREFUSED') return notRunning;
+  return code === 'ETIMEDOUT' || code === 'ECONNRESET' ? "the agent doesn't answer" : messageOf(error);
+}
+
+/** In a cluster that runs, only an agent knows which of its tasks have ended. */
+async function askAgent(node: NodePlan, signal: AbortSignal): Promise<NodeSandboxes> {
+  const { host, port } = node.site.published['mesos-agent'];
+  const ask = async (method: string, query = '') => {
+    const url = `http://${host}:${port}${endedSandboxesPath}${query}`;
+    const { status, json, text } = await httpJson<EndedSandboxes>(url, { method, timeoutMs: workMs, signal });
+    if (status === 200 && json) return json;
+    if (status === 404) throw new Error('the agent is of an older devcluster, which `devcluster up` replaces');
+    throw new Error(`the agent answered ${status}: ${text.trim().slice(0, 200)}`);
+  };
+  await httpJson(`http://${host}:${port}/health`, { timeoutMs: answerMs, signal });
+  const { count, bytes, until } = await ask('GET');
+  return { node: node.name, count, bytes, remove: () => ask('DELETE', `?until=${until}`) };
+}
+
+/** @returns what was removed, and why anything is left */
+export async function removeEndedSandboxes(
+  { nodes }: ClusterSandboxes,
+  signal: AbortSignal,
+): Promise<{ count: number; bytes: number; failures: string[] }> {
+  const result = { count: 0, bytes: 0, failures: [] as string[] };
+  for (const { node, remove } of nodes) {
+    const { count, bytes, failure } = await remove().catch((error) => ({ count: 0, bytes: 0, failure: why(error) }));
+    signal.throwIfAborted();
+    result.count += count;
+    result.bytes += bytes;
+    if (failure !== undefined) result.failures.push(`${node}: ${failure}`);
+  }
+  return result;
+}

@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import type { NodePlan } from '../plan/types.ts';
+import type { EndedSandboxes } from '../protocols/budgets.ts';
+import {
+  batchesOf,
+  findSandboxes,
+  measure,
+  removeEmptyParents,
+  removeSandboxes,
+} from '../protocols/mesos/ended-sandboxes.ts';
+import { findTaskRecords } from '../protocols/mesos/task-processes.ts';
+import { isAlive } from '../support/process.ts';
+import type { ClusterContext } from './context.ts';
+import type { NodeSandboxes } from './ended-sandboxes.ts';
+import { withClusterLock } from './lock.ts';
+import { isPlanned } from './record.ts';
+
+/** Whether a cluster of local processes is stopped or kept, so that no agent uses its sandboxes. */
+export async function isStoppedHere(context: ClusterContext, name: string): Promise<boolean> {
+  const record = await context.records.read(name);
+  if (!isPlanned(record) || record.runtime !== 'process' || !['stopped', 'kept'].includes(record.phase)) return false;
+  const units = await (await context.runtime('process')).inspect(record.plan);
+  return !units.some(({ state }) => state === 'running' || state === 'paused');
+}
+
+/** The sandboxes on a node of such a cluster, read from the disk. */
+export async function stoppedSandboxes(context: ClusterContext, name: string, node: NodePlan): Promise<NodeSandboxes> {
+  const { signal, records } = context;
+  const workDir = join(node.site.dataDir, 'mesos-agent');
+  const running = (await findTaskRecords(workDir)).filter(({ record }) => !record.end && isAlive(record.leader));
+  const ended: string[] = [];
+  for await (const directory of findSandboxes(workDir))
+    if (!running.some(({ sandbox }) => `${sandbox}/`.startsWith(`${directory}/`))) ended.push(directory);
+  const sizes = new Map<string, number>();
+  for (const batch of batchesOf(ended, signal))
+    for (const [directory, bytes] of await measure(batch, signal)) sizes.set(directory, bytes);
+  const remove = async () => {
+    if (!(await isStoppedHere(context, name))) throw new Error('the cluster was started or removed meanwhile');
+    return removeAll(workDir, sizes, signal);
+  };
+  return {
+    node: node.name,
+    count: sizes.size,
+    bytes: [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0),
+    remove: () => withClusterLock(records.paths, name, { doing: 'devcluster prune', wait: false }, remove),
+  };
+}
+
+async function removeAll(workDir: string, sizes: ReadonlyMap<string, number>, signal: AbortSignal) {
+  const result: Omit<EndedSandboxes, 'until'> = { count: 0, bytes: 0 };
+  for (const batch of batchesOf([...sizes.keys()], signal)) {
+    const left = await removeSandboxes(workDir, batch, signal);
+    for (const reason of left.values()) result.failure ??= reason;
+    for (const directory of batch.filter((each) => !left.has(each))) {
+      removeEmptyParents(directory);
+      result.count++;
+      result.bytes += sizes.get(directory) ?? 0;
+    }
+  }
+  return result;
+}

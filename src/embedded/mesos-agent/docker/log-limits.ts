@@ -1,0 +1,14 @@
+import type { HostConfig } from './request.ts';
+
+/** With only one file, the engine would drop the newest output too, and following it may hang. */
+const files = 2;
+
+/**
+ * Limits the engine's own copy of a container's output, which by default grows without a bound. A task's parameters
+ * win: another driver, or a size of its own, is left as it is.
+ */
+export function limitedLogs(given: HostConfig['LogConfig'], bytes: number): NonNullable<HostConfig['LogConfig']> {
+  const { Type = 'json-file', Config = {} } = given ?? {};
+  if (given && (Type !== 'json-file' || 'max-size' in Config)) return given;
+  return { Type, Config: { 'max-size': String(Math.ceil(bytes / files)), 'max-file': String(files), ...Config } };
+}

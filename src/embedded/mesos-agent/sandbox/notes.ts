@@ -1,0 +1,28 @@
+/**
+ * Short values that the agent stores in a sandbox, each as the target of a symbolic link. Unlike a file, such a link
+ * needs no free block on a full disk, and reading it can't hang, whatever a task has put in its place.
+ */
+import { readlinkSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { systemCode, valueOr } from '../../../support/errors.ts';
+
+const pathOf = (sandbox: string, name: string) => join(sandbox, `.devcluster-${name}`);
+
+export function readNote(sandbox: string, name: string): string | undefined {
+  return valueOr(() => readlinkSync(pathOf(sandbox, name)), undefined);
+}
+
+/** Replaces the value atomically. @returns whether it could be stored */
+export function writeNote(sandbox: string, name: string, value: string): boolean {
+  const path = pathOf(sandbox, name);
+  const temporary = `${path}.tmp`;
+  try {
+    symlinkSync(value, temporary);
+    renameSync(temporary, path);
+    return true;
+  } catch (error) {
+    const removed = valueOr(() => unlinkSync(temporary) === undefined, false);
+    // It was left by an agent that was killed.
+    return removed && systemCode(error) === 'EEXIST' && writeNote(sandbox, name, value);
+  }
+}

@@ -1,0 +1,154 @@
+import { type FSWatcher, lstatSync, watch } from 'node:fs';
+import { join } from 'node:path';
+import type { Cancel, Clock } from '../../../support/clock.ts';
+import { messageOf, valueOr } from '../../../support/errors.ts';
+import type { Logger } from '../../../support/logger.ts';
+import { outputNames, trimOutput } from './trim.ts';
+
+/** Keeps the `stdout` and `stderr` of running tasks within their budget. Tasks that write nothing cost no CPU time. */
+export interface OutputBudget {
+  /** The sandbox need not exist yet. */
+  watch(sandbox: string): void;
+  /** Call it when the task has ended: checks its files a last time. */
+  finish(sandbox: string): void;
+  close(): void;
+}
+
+interface Options {
+  /** For each file. */
+  bytes: number;
+  clock: Clock;
+  log: Logger;
+}
+
+interface Output {
+  readonly options: Options;
+  readonly path: string;
+  /** The offset of the first byte that is left, as far as it is known. */
+  start: number;
+  /** At the last check. */
+  size: number;
+  watcher: FSWatcher | undefined;
+  cancelCheck: Cancel | undefined;
+  /** Monotonic milliseconds. */
+  changedAt: number;
+  /** `ended`: a last check is due; `closed`: none is. */
+  state: 'running' | 'ended' | 'closed';
+  trimming: boolean;
+  hasFailed: boolean;
+}
+
+/** A file that changes more often than this is polled at this interval, instead of causing an event for each write. */
+const busyMs = 100;
+/** For files that don't exist yet, or can't be watched or trimmed. */
+const retryMs = 1000;
+
+export function createOutputBudget(options: Options): OutputBudget {
+  const sandboxes = new Map<string, Output[]>();
+  return {
+    watch(sandbox) {
+      if (sandboxes.has(sandbox)) return;
+      const outputs = outputNames.map((name) => newOutput(options, join(sandbox, name)));
+      sandboxes.set(sandbox, outputs);
+      for (const output of outputs) checkAfter(output, busyMs);
+    },
+    finish(sandbox) {
+      for (const output of sandboxes.get(sandbox) ?? []) {
+        output.state = 'ended';
+        if (!output.trimming) check(output);
+      }
+      sandboxes.delete(sandbox);
+    },
+    close() {
+      for (const output of [...sandboxes.values()].flat()) {
+        output.state = 'closed';
+        stopWaiting(output);
+      }
+      sandboxes.clear();
+    },
+  };
+}
+
+function newOutput(options: Options, path: string): Output {
+  return {
+    options,
+    path,
+    start: 0,
+    size: 0,
+    watcher: undefined,
+    cancelCheck: undefined,
+    changedAt: Number.NEGATIVE_INFINITY,
+    state: 'running',
+    trimming: false,
+    hasFailed: false,
+  };
+}
+
+function stopWaiting(output: Output): void {
+  output.cancelCheck?.();
+  output.watcher?.close();
+  output.watcher = undefined;
+}
+
+function checkAfter(output: Output, ms: number): void {
+  stopWaiting(output);
+  if (output.state === 'running') output.cancelCheck = output.options.clock.after(ms, () => check(output));
+}
+
+/** Undefined unless it is a regular file. */
+function sizeOf({ path }: Output): number | undefined {
+  const stats = valueOr(() => lstatSync(path, { throwIfNoEntry: false }), undefined);
+  return stats?.isFile() ? stats.size : undefined;
+}
+
+function needsTrim({ start, options }: Output, size: number): boolean {
+  return size - start > options.bytes || size < start;
+}
+
+/** Trims the file if needed, and waits for its next change. */
+function check(output: Output): void {
+  stopWaiting(output);
+  const before = output.size;
+  const size = sizeOf(output);
+  output.size = size ?? 0;
+  if (size === undefined) checkAfter(output, retryMs);
+  else if (needsTrim(output, size)) void trim(output);
+  else if (size - before > output.options.bytes / 1000) checkAfter(output, busyMs);
+  else if (output.state === 'running') awaitChange(output);
+}
+
+/** Watches the file itself: on macOS, a watched folder reports no writes to a file that stays open. */
+function awaitChange(output: Output): void {
+  try {
+    output.watcher = watch(output.path, (event) => onChange(output, event));
+    output.watcher.on('error', () => checkAfter(output, retryMs));
+    if (sizeOf(output) !== output.size) checkAfter(output, busyMs);
+  } catch {
+    checkAfter(output, retryMs);
+  }
+}
+
+function onChange(output: Output, event: string): void {
+  const now = output.options.clock.monotonic();
+  const isBusy = now - output.changedAt < busyMs;
+  output.changedAt = now;
+  if (isBusy || event === 'rename') checkAfter(output, busyMs);
+  else if (needsTrim(output, sizeOf(output) ?? 0)) check(output);
+}
+
+async function trim(output: Output): Promise<void> {
+  const { path, options } = output;
+  const isLast = output.state === 'ended';
+  let waitMs = 0;
+  output.trimming = true;
+  try {
+    output.start = await trimOutput(path, options.bytes);
+  } catch (error) {
+    if (!output.hasFailed) options.log.warn("a task's output can't be trimmed", { path, error: messageOf(error) });
+    output.hasFailed = true;
+    waitMs = retryMs;
+  }
+  output.trimming = false;
+  if (output.state === 'ended' && !isLast) check(output);
+  else checkAfter(output, waitMs);
+}

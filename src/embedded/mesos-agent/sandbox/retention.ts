@@ -1,0 +1,45 @@
+/** The sandbox of an ended executor. */
+export interface EndedSandbox {
+  readonly directory: string;
+  /** Milliseconds since 1970. */
+  readonly endedAt: number;
+  /** Undefined until it is measured. */
+  bytes?: number;
+}
+
+export interface Retention {
+  maxAgeMs: number;
+  maxCount: number;
+  maxBytes: number;
+}
+
+/** No budget removes a sandbox earlier after its end: `job run` and `deploy` still read the last output. */
+export const graceMs = 10_000;
+
+/** A budget that is exceeded is freed down to this share, so that not every ended task causes a removal. */
+const lowWatermark = 0.9;
+
+/**
+ * The sandboxes to remove, oldest first. The newest one only goes by its age, however large it is: it may explain why
+ * an app fails.
+ */
+export function surplusOf(sandboxes: Iterable<EndedSandbox>, limits: Retention, now: number): EndedSandbox[] {
+  const all = [...sandboxes].sort((a, b) => a.endedAt - b.endedAt);
+  let bytes = bytesOf(all);
+  const maxCount = all.length > limits.maxCount ? Math.ceil(limits.maxCount * lowWatermark) : limits.maxCount;
+  const maxBytes = bytes > limits.maxBytes ? limits.maxBytes * lowWatermark : limits.maxBytes;
+  const surplus: EndedSandbox[] = [];
+  for (const sandbox of all) {
+    const age = now - sandbox.endedAt;
+    const count = all.length - surplus.length;
+    const isOverBudget = count > 1 && age >= graceMs && (count > maxCount || bytes > maxBytes);
+    if (age < limits.maxAgeMs && !isOverBudget) break;
+    surplus.push(sandbox);
+    bytes -= sandbox.bytes ?? 0;
+  }
+  return surplus;
+}
+
+export function bytesOf(sandboxes: readonly EndedSandbox[]): number {
+  return sandboxes.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+}

@@ -1,0 +1,29 @@
+/** Limits for the disk space that tasks use. Sizes are in MB. */
+export interface Budgets {
+  /** For each of a task's `stdout` and `stderr`, and for Docker's copy of both. */
+  output: number;
+  /** For the sandboxes of ended tasks on one node. */
+  endedSandboxes: number;
+  /** The most of those on one node. */
+  endedSandboxCount: number;
+}
+
+export const defaultBudgets: Readonly<Budgets> = { output: 100, endedSandboxes: 2000, endedSandboxCount: 1000 };
+
+/** In bytes, as in Mesos' resources. */
+export const megabyte = 2 ** 20;
+
+/**
+ * A route of devcluster's own agent. GET counts the sandboxes of ended tasks; DELETE removes those that had ended by
+ * the time `until` of its query, or else all. Both answer with `EndedSandboxes`.
+ */
+export const endedSandboxesPath = '/devcluster/ended-sandboxes';
+
+export interface EndedSandboxes {
+  count: number;
+  bytes: number;
+  /** The agent's time when it began to count, in milliseconds since 1970. */
+  until: number;
+  /** Why some could not be removed. */
+  failure?: string;
+}

@@ -1,0 +1,55 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { until } from '../support/eventually.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+
+describe('a cluster with budgets', () => {
+  let place: Workplace;
+  const files = async (name: string) => {
+    const data = join(place.stateHome, 'devcluster');
+    const all = await readdir(data, { recursive: true, withFileTypes: true });
+    return all.filter((file) => file.name === name).map((file) => join(file.parentPath, name));
+  };
+
+  beforeAll(async () => {
+    place = await createWorkplace();
+    await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nbudgets: { output: 1 }\n');
+    const app = {
+      id: '/noisy',
+      cmd: 'echo kept >data/treasure; touch running; seq 1000000 1400000; sleep 600',
+      container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
+    };
+    await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
+    await place.json('up');
+    await place.json('deploy', 'app.json');
+  });
+  afterAll(() => place.close());
+
+  it('keeps the newest output, and logs says that older output was dropped', async () => {
+    const { stdout } = await until(
+      () => place.run('logs', '/noisy'),
+      ({ stdout }) => stdout.includes('dropped') && stdout.endsWith(' 1400000\n'),
+    );
+    expect(stdout).toMatch(/^noisy\.\w+ +devcluster: older output was dropped \([\d.]+ MB of stdout\)/);
+    expect(stdout.includes('\0')).toBe(false);
+  });
+
+  it('loses ended sandboxes by prune, but only with consent, and never a volume', async () => {
+    await place.json('job', 'run', '--', 'touch', 'ended');
+    const listed = await place.run('prune', '--json');
+    expect([listed.code, JSON.parse(listed.stdout)]).toEqual([0, { removed: [], failed: [] }]);
+    expect((await place.run('prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
+    expect(await files('ended')).toHaveLength(1);
+
+    const sandboxes = [{ name: place.cluster, count: 1, failures: [] }];
+    expect(await place.json('prune', '--yes')).toMatchObject({ removed: [], failed: [], sandboxes });
+    expect([await files('ended'), await files('running')]).toEqual([[], [expect.any(String)]]);
+
+    await place.json('down', '--keep-data');
+    expect((await place.run('prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
+    expect(await files('running')).toEqual([]);
+    const [treasure = ''] = await files('treasure');
+    expect(await readFile(treasure, 'utf8')).toBe('kept\n');
+  });
+});

@@ -1,0 +1,125 @@
+import { link, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { createMessageParser } from '../../../src/embedded/mesos-agent/docker/log-messages.ts';
+import { formatPosition, parsePosition, skipTo } from '../../../src/embedded/mesos-agent/docker/log-position.ts';
+import { createSandboxGc } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
+import { graceMs, surplusOf } from '../../../src/embedded/mesos-agent/sandbox/retention.ts';
+import { startOf, trimOutput } from '../../../src/embedded/mesos-agent/sandbox/trim.ts';
+import { defaultBudgets } from '../../../src/protocols/budgets.ts';
+import { systemClock } from '../../../src/support/clock.ts';
+import { silentLogger } from '../../../src/support/logger.ts';
+
+let folder: string;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'devcluster-budgets-'));
+  return () => rm(folder, { recursive: true, force: true });
+});
+
+describe('trimming', () => {
+  const budget = 200_000;
+  const content = Buffer.from(Array.from({ length: 100_000 }, (_, n) => `line ${n}\n`).join(''));
+
+  it.each([
+    ['by a hole', undefined],
+    ['where no hole can be punched', async () => false],
+  ])('%s leaves whole lines at their offsets', async (_how, punch) => {
+    const path = join(folder, 'stdout');
+    await writeFile(path, content);
+    const start = await trimOutput(path, budget, punch);
+    expect(startOf(path, content.length)).toBe(start);
+    expect(content.length - start).toBeGreaterThan(budget / 2 - 20);
+    expect(content[start - 1]).toBe(0x0a);
+    expect((await readFile(path)).subarray(start).equals(content.subarray(start))).toBe(true);
+    expect((await stat(path)).blocks * 512).toBeLessThan(budget);
+  });
+
+  it('splits no character of an endless line', async () => {
+    const path = join(folder, 'stdout');
+    await writeFile(path, '€'.repeat(200_000));
+    expect((await trimOutput(path, budget)) % 3).toBe(0);
+  });
+
+  it('is forgotten when the task truncates its file', async () => {
+    const path = join(folder, 'stderr');
+    await writeFile(path, content);
+    await trimOutput(path, budget);
+    await writeFile(path, 'anew\n');
+    expect(startOf(path, 5)).toBe(0);
+    await trimOutput(path, budget);
+    expect(startOf(path, content.length)).toBe(0);
+  });
+
+  it('leaves alone what links lead to', async () => {
+    const data = join(folder, 'data');
+    await writeFile(data, content);
+    await symlink(data, join(folder, 'stdout'));
+    await expect(trimOutput(join(folder, 'stdout'), budget)).rejects.toMatchObject({ code: 'ELOOP' });
+    await link(data, join(folder, 'stderr'));
+    await trimOutput(join(folder, 'stderr'), budget);
+    expect((await readFile(data)).equals(content)).toBe(true);
+  });
+});
+
+describe('ended sandboxes', () => {
+  const limits = { maxAgeMs: 1e9, maxCount: 1000, maxBytes: 100 };
+  const some = (count: number, bytes = 0) =>
+    Array.from({ length: count }, (_, n) => ({ directory: join(folder, String(n), 'runs', 'a'), endedAt: n, bytes }));
+
+  it('go by their budget, except the newest and those that have just ended', () => {
+    expect(surplusOf(some(10, 10), limits, 1e6)).toEqual([]);
+    expect(surplusOf(some(11, 10), limits, 1e6)).toEqual(some(2, 10));
+    expect(surplusOf(some(3, 500), limits, 1e6)).toEqual(some(2, 500));
+    expect(surplusOf(some(3, 500), limits, graceMs)).toEqual(some(1, 500));
+    expect(surplusOf(some(3), limits, 2e9)).toEqual(some(3));
+  });
+
+  it('may be 200,000', () => {
+    const gc = createSandboxGc({
+      ...{ workDir: folder, delayMs: 1e9, headroom: 0, diskWatchIntervalMs: 1e9, budgets: defaultBudgets },
+      ...{ clock: systemClock, log: silentLogger, inUse: () => new Set<string>(), onRemoved() {} },
+    });
+    const many = some(200_000);
+    gc.recover(many);
+    gc.close();
+    expect(gc.counts.pending).toBe(200_000);
+    expect(surplusOf(many, limits, 1e6)).toHaveLength(199_100);
+  });
+});
+
+describe("a container's logs", () => {
+  const time = (n: number) => `2026-01-01T00:00:0${n}.000000000Z`;
+
+  it('lose their timestamps with a terminal too, also inside of long lines', () => {
+    const part = 'x'.repeat(16_384);
+    const bytes = Buffer.from(`${time(1)} one\r\n${time(2)} ${part}${time(2)} rest\r\n${time(3)} open`);
+    for (const size of [7, 5000, bytes.length]) {
+      const parse = createMessageParser(true);
+      const messages = [];
+      for (let at = 0; at < bytes.length; at += size) messages.push(...parse(bytes.subarray(at, at + size)));
+      expect([...messages, ...parse()].map(({ data }) => String(data))).toEqual(['one\r\n', part, 'rest\r\n', 'open']);
+    }
+  });
+
+  it('continue among messages of the same time, by bytes without a time, and when the clock is set back', () => {
+    const fresh = (copied: { time: string; bytes: number }) =>
+      [1, 2, 2, 3, 1]
+        .map((n, i) => ({ stream: 'stdout' as const, time: time(n), data: Buffer.from('abcde'.charAt(i)) }))
+        .map(skipTo(copied))
+        .map((part) => String(part.fresh))
+        .join('');
+    expect(fresh({ time: time(2), bytes: 1 })).toBe('cde');
+    expect(fresh({ time: '', bytes: 3 })).toBe('de');
+  });
+
+  it('continue before a write that a killed agent has not done', () => {
+    const [before, after] = [
+      { time: time(1), bytes: 4 },
+      { time: time(2), bytes: 6 },
+    ];
+    const stored = formatPosition(before, after, 10);
+    expect([parsePosition(stored, 4), parsePosition(stored, 10)]).toEqual([before, after]);
+  });
+});
