@@ -16,7 +16,8 @@ describe('a cluster with budgets', () => {
     place = await createWorkplace();
     await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nbudgets: { output: 1 }\n');
     const app = {
-      id: '/noisy',
+      id: '/data/noisy',
+      role: 'data',
       cmd: 'echo kept >data/treasure; touch running; seq 1000000 1400000; sleep 600',
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
     };
@@ -28,10 +29,10 @@ describe('a cluster with budgets', () => {
 
   it('keeps the newest output, and logs says that older output was dropped', async () => {
     const { stdout } = await until(
-      () => place.run('logs', '/noisy'),
+      () => place.run('logs', '/data/noisy'),
       ({ stdout }) => stdout.includes('dropped') && stdout.endsWith(' 1400000\n'),
     );
-    expect(stdout).toMatch(/^noisy\.\w+ +devcluster: older output was dropped \([\d.]+ MB of stdout\)/);
+    expect(stdout).toMatch(/^data_noisy\.\w+ +devcluster: older output was dropped \([\d.]+ MB of stdout\)/);
     expect(stdout.includes('\0')).toBe(false);
   });
 

@@ -66,7 +66,7 @@ describe('trimming', () => {
 describe('ended sandboxes', () => {
   const limits = { maxAgeMs: 1e9, maxCount: 1000, maxBytes: 100 };
   const some = (count: number, bytes = 0) =>
-    Array.from({ length: count }, (_, n) => ({ directory: join(folder, String(n), 'runs', 'a'), endedAt: n, bytes }));
+    Array.from({ length: count }, (_, n) => ({ directory: String(n), endedAt: n, bytes }));
 
   it('go by their budget, except the newest and those that have just ended', () => {
     expect(surplusOf(some(10, 10), limits, 1e6)).toEqual([]);
@@ -85,7 +85,7 @@ describe('ended sandboxes', () => {
     gc.recover(many);
     gc.close();
     expect(gc.counts.pending).toBe(200_000);
-    expect(surplusOf(many, limits, 1e6)).toHaveLength(199_100);
+    expect(surplusOf(many, limits, 1e6).length).toBe(199_100);
   });
 });
 
