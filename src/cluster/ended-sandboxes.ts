@@ -5,18 +5,9 @@ import { messageOf, systemCode } from '../support/errors.ts';
 import { httpJson } from '../support/http-client.ts';
 import type { ClusterContext } from './context.ts';
 import { isPlanned, type PlannedRecord } from './record.ts';
-import { isStoppedHere, stoppedSandboxes } from './stopped-sandboxes.ts';
+import { isStoppedHere, type NodeSandboxes, stoppedSandboxes } from './stopped-sandboxes.ts';
 
-/** The sandboxes of a node's ended tasks. */
-export interface NodeSandboxes {
-  node: string;
-  count: number;
-  bytes: number;
-  /** Removes these, but none that has ended since. */
-  remove(): Promise<Omit<EndedSandboxes, 'until'>>;
-}
-
-/** The same for a cluster. */
+/** The sandboxes of a cluster's ended tasks. */
 export interface ClusterSandboxes {
   name: string;
   count: number;

@@ -11,9 +11,17 @@ import {
 import { findTaskRecords } from '../protocols/mesos/task-processes.ts';
 import { isAlive } from '../support/process.ts';
 import type { ClusterContext } from './context.ts';
-import type { NodeSandboxes } from './ended-sandboxes.ts';
 import { withClusterLock } from './lock.ts';
 import { isPlanned } from './record.ts';
+
+/** The sandboxes of a node's ended tasks. */
+export interface NodeSandboxes {
+  node: string;
+  count: number;
+  bytes: number;
+  /** Removes these, but none that has ended since. */
+  remove(): Promise<Omit<EndedSandboxes, 'until'>>;
+}
 
 /** Whether a cluster of local processes is stopped or kept, so that no agent uses its sandboxes. */
 export async function isStoppedHere(context: ClusterContext, name: string): Promise<boolean> {

@@ -37,7 +37,7 @@ describe('a cluster with budgets', () => {
   });
 
   it('loses ended sandboxes by prune, but only with consent, and never a volume', async () => {
-    await place.json('job', 'run', '--', 'touch', 'ended');
+    expect((await place.run('job', 'run', '--', 'touch', 'ended')).code).toBe(0);
     const listed = await place.run('prune', '--json');
     expect([listed.code, JSON.parse(listed.stdout)]).toEqual([0, { removed: [], failed: [] }]);
     expect((await place.run('prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
