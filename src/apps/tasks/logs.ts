@@ -121,8 +121,10 @@ function createReader(
   /** Passes on whole lines piece by piece, since a file may be larger than the memory. */
   const readOn = async (toTheEnd: boolean, take: (line: Line) => void): Promise<void> => {
     // A task may write faster than this reads, so a long reading ends at the size that the file had early on.
-    for (let pieces = 0, end = Number.POSITIVE_INFINITY; offset < end; pieces++) {
+    for (let pieces = 0, end = Number.POSITIVE_INFINITY; ; pieces++) {
       if (pieces === 2) end = (await mesos.read(sandbox, stream, -1)).offset;
+      // What is pending then is only the beginning of a line.
+      if (offset > end) return;
       const piece = await readPiece(readerOf(mesos, sandbox), stream, offset);
       if (piece.next === offset) break;
       offset = piece.next;

@@ -53,6 +53,20 @@ describe('the output of a task', () => {
     );
   });
 
+  it('ends with a whole line if the task writes faster than it is read', async () => {
+    let size = 0;
+    const read: MesosClient['read'] = async (_sandbox, _file, offset) => {
+      size += 100_000;
+      if (offset < 0) return { offset: size, data: '' };
+      return { offset, data: 'yes yes yes\n'.repeat(6000).slice(offset % 12, (offset % 12) + 65_536) };
+    };
+    const mesos = { read, state: async () => ({}), sandbox: async () => sandbox } as unknown as MesosClient;
+    const seen = new Set<string>();
+    const options = { follow: false, signal: new AbortController().signal, tasks: async () => [{ id: 'a' }] };
+    await readTaskLogs(mesos, { ...options, streams: ['stdout'] }, ({ text }) => seen.add(text));
+    expect([...seen]).toEqual(['yes yes yes']);
+  });
+
   it('is read from near its end when only the last lines are wanted', async () => {
     const line = (n: number) => `line ${n} ${'ü'.repeat(20)}`;
     const bytes = Buffer.from(`${Array.from({ length: 100_000 }, (_, n) => line(n)).join('\n')}\nunfinished`);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createMessageParser } from '../../../src/embedded/mesos-agent/docker/log-messages.ts';
 import { formatPosition, parsePosition, skipTo } from '../../../src/embedded/mesos-agent/docker/log-position.ts';
+import { beginReading } from '../../../src/embedded/mesos-agent/docker/log-reading.ts';
 import { createSandboxGc } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
 import { graceMs, surplusOf } from '../../../src/embedded/mesos-agent/sandbox/retention.ts';
 import { startOf, trimOutput } from '../../../src/embedded/mesos-agent/sandbox/trim.ts';
@@ -103,15 +104,39 @@ describe("a container's logs", () => {
     }
   });
 
-  it('continue among messages of the same time, by bytes without a time, and when the clock is set back', () => {
-    const fresh = (copied: { time: string; bytes: number }) =>
-      [1, 2, 2, 3, 1]
-        .map((n, i) => ({ stream: 'stdout' as const, time: time(n), data: Buffer.from('abcde'.charAt(i)) }))
-        .map(skipTo(copied))
-        .map((part) => String(part.fresh))
-        .join('');
-    expect(fresh({ time: time(2), bytes: 1 })).toBe('cde');
-    expect(fresh({ time: '', bytes: 3 })).toBe('de');
+  const second = (n: number) => Date.parse(time(n));
+  /** `2b` is the text `b` of the second 2. */
+  const messages = (text: string) =>
+    text
+      .split(' ')
+      .map((word) => ({ stream: 'stdout' as const, time: time(Number(word[0])), data: Buffer.from(word.slice(1)) }));
+  const none = { time: '', bytes: 0 };
+
+  it.each([
+    ['among the parts of a line', { time: time(2), bytes: 1 }, '1a 2b 2c 3d', 9, 'cd'],
+    ['by bytes if an older agent began', { time: '', bytes: 3 }, '1a 2b 2cd 3e', 9, 'de'],
+    ['after what the engine repeats', none, '1a 2b 2b 3c 2b 2b 3c 4d\n 4d\n 5d\n', 9, 'abbcd\nd\n'],
+    ['when the clock is set back', none, '5a 6b 2c 3d', 3, 'abcd'],
+  ])('continue %s', (_how, copied, sent, now, expected) => {
+    const parts = messages(sent).map(skipTo(copied, () => second(now)));
+    expect(parts.map(({ fresh }) => String(fresh)).join('')).toBe(expected);
+  });
+
+  it('are requested again where the engine may have skipped a file, and in full if the last ones are too few', () => {
+    let now = second(0);
+    const options = { copied: { stdout: none, stderr: none }, isWhole: true, fileMs: 1500, now: () => now };
+    const [late, prompt] = [beginReading(options), beginReading(options)];
+    now = second(2);
+    prompt(messages('1a 2b'));
+    now = second(6);
+    expect(prompt(messages('6c'))).toEqual({ fresh: [expect.anything()], hasGap: false });
+    expect(late(messages('1a 2b 6c'))).toMatchObject({ fresh: { length: 2 }, again: 'last' });
+
+    const copied = { stdout: { time: time(2), bytes: 1 }, stderr: none };
+    const next = (isWhole: boolean, sent: string) => beginReading({ ...options, copied, isWhole })(messages(sent));
+    expect(next(false, '1a 2b 6c')).toEqual({ fresh: [expect.anything()], hasGap: false });
+    expect(next(false, '6c')).toEqual({ fresh: [], hasGap: false, again: 'all' });
+    expect(next(true, '6c')).toEqual({ fresh: [expect.anything()], hasGap: true });
   });
 
   it('continue before a write that a killed agent has not done', () => {

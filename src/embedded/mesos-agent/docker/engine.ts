@@ -79,7 +79,11 @@ export interface Engine {
   remove(container: string): Promise<void>;
   list(labels: Readonly<Record<string, string>>): Promise<ContainerSummary[]>;
   /** The container's output, see `createMessageParser`; with `follow` also further output until it ends. */
-  logs(container: string, follow: boolean, signal: AbortSignal): Promise<IncomingMessage>;
+  logs(
+    container: string,
+    what: { follow: boolean; tail: number | 'all' },
+    signal: AbortSignal,
+  ): Promise<IncomingMessage>;
   /** Reports events of containers with these labels; resolves when the stream of events has begun. */
   events(
     labels: Readonly<Record<string, string>>,
@@ -133,8 +137,12 @@ export function createEngine(socketPath: string): Engine {
       await call(engine, 'DELETE', `${pathOf(container)}?force=1&v=1`).catch(unlessGone);
     },
     list: (labels) => listContainers(engine, labels),
-    logs: (container, follow, signal) =>
-      stream(engine, `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1`, signal),
+    logs: (container, { follow, tail }, signal) =>
+      stream(
+        engine,
+        `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1&tail=${tail}`,
+        signal,
+      ),
     async events(labels, actions, signal) {
       const query = filters(labels, { type: ['container'], event: actions });
       return jsonLines<EngineEvent>(await stream(engine, `/events?filters=${query}`, signal));

@@ -12,3 +12,11 @@ export function limitedLogs(given: HostConfig['LogConfig'], bytes: number): NonN
   if (given && (Type !== 'json-file' || 'max-size' in Config)) return given;
   return { Type, Config: { 'max-size': String(Math.ceil(bytes / files)), 'max-file': String(files), ...Config } };
 }
+
+/** An upper estimate of how fast an engine writes logs. */
+const bytesPerMs = 250_000;
+
+/** The least time in which an engine fills one file of logs with this budget. */
+export function fileMsOf(bytes: number): number {
+  return bytes / files / bytesPerMs;
+}

@@ -10,23 +10,36 @@ export interface LogPosition {
 }
 
 /**
- * For one reading of a stream, from the oldest message that the engine still has.
- * @returns a function to call with each message; it returns what of it is new, and the position after it
+ * For one reading of a stream, which may go back to earlier messages at any time.
+ * @param now milliseconds since 1970
+ * @returns a function to call with each message; it returns what of it is new, and the position after that
  */
-export function skipTo(copied: LogPosition): (message: LogMessage) => { fresh: Buffer; position: LogPosition } {
-  let position: LogPosition = { time: '', bytes: 0 };
-  let left = copied.bytes;
-  // From then on times aren't compared, since the engine's clock may be set back.
-  let hasCaughtUp = false;
-  return ({ time, data }) => {
-    position = { time, bytes: data.length + (time === position.time ? position.bytes : 0) };
-    if (copied.time !== '' && time > copied.time) hasCaughtUp = true;
-    if (hasCaughtUp) return { fresh: data, position };
-    if (time < copied.time) return { fresh: data.subarray(0, 0), position };
-    const fresh = data.subarray(left);
-    left -= data.length - fresh.length;
-    hasCaughtUp = left === 0;
-    return { fresh, position };
+export function skipTo(
+  start: LogPosition,
+  now: () => number,
+): (message: LogMessage) => { fresh: Buffer; position: LogPosition } {
+  let copied = start;
+  /** The position after the last message, new or not. */
+  let read: LogPosition = { time: '', bytes: 0 };
+  let last: LogMessage | undefined;
+  let total = 0;
+  return (message) => {
+    const { time, data } = message;
+    // A whole line that comes again with the same time isn't the next part of a long one.
+    const isRepeated = time !== '' && time === last?.time && data.at(-1) === 0x0a && data.equals(last.data);
+    // A message can't be from the future, so the clock was set back.
+    const isAfterStep = read === copied && time < copied.time && now() < Date.parse(copied.time);
+    last = message;
+    if (!isRepeated) {
+      read = { time, bytes: data.length + (time === read.time ? read.bytes : 0) };
+      total += data.length;
+    }
+    let count = time > copied.time || isAfterStep ? data.length : 0;
+    if (copied.time === '') count = total - copied.bytes;
+    else if (time === copied.time) count = read.bytes - copied.bytes;
+    const fresh = data.subarray(data.length - Math.max(0, Math.min(count, data.length)));
+    if (fresh.length > 0) copied = read;
+    return { fresh, position: copied };
   };
 }
 

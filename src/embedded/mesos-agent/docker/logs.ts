@@ -7,8 +7,10 @@ import { noteInSandbox, openOutput } from '../sandbox/folders.ts';
 import { readNote, writeNote } from '../sandbox/notes.ts';
 import { outputNames as names } from '../sandbox/trim.ts';
 import type { Engine } from './engine.ts';
+import { fileMsOf } from './log-limits.ts';
 import { createMessageParser, type LogMessage } from './log-messages.ts';
-import { formatPosition, type LogPosition, parsePosition, skipTo } from './log-position.ts';
+import { formatPosition, type LogPosition, parsePosition } from './log-position.ts';
+import { beginReading, newestTime, type ReadingStep } from './log-reading.ts';
 
 /** The sizes of `stdout` and `stderr` in bytes. */
 export interface LogSizes {
@@ -42,17 +44,19 @@ export async function logSizes(sandbox: string): Promise<LogSizes> {
 }
 
 /**
- * Writes a container's output to the sandbox's `stdout` and `stderr`. After a restart of the agent or the engine, all
- * that the engine still has is read again, and skipped up to the stored position: nothing is repeated. This is also done
+ * Writes a container's output to the sandbox's `stdout` and `stderr`. After a restart of the agent or the engine, the
+ * engine's logs are read again, and skipped up to the stored position: nothing is repeated. This is also done
  * once at the end, since a busy engine (20.10) may end the stream early.
+ * @param budget for the engine's logs, in bytes
  * @param start the sizes of the files before the container wrote anything
  */
 export function followLogs(
   engine: Engine,
   container: string,
-  options: { sandbox: string; start: LogSizes; terminal: boolean; log: Logger },
+  options: { sandbox: string; start: LogSizes; terminal: boolean; budget: number; log: Logger },
 ): LogFollower {
   const { sandbox, start, log } = options;
+  const fileMs = fileMsOf(options.budget);
   const stopped = new AbortController();
   const following = new AbortController();
 
@@ -62,14 +66,21 @@ export function followLogs(
   const read = async (files: Files, follow: boolean, signal: AbortSignal): Promise<void> => {
     const load = (name: Stream) => loadPosition(sandbox, name, files[name], start[name]);
     positions ??= { stdout: load('stdout'), stderr: load('stderr') };
-    const appendNew = createAppender({ sandbox, files, positions });
-    const parse = createMessageParser(options.terminal);
-    for await (const chunk of await engine.logs(container, follow, signal)) {
-      // The next agent may be writing already.
-      signal.throwIfAborted();
-      appendNew(parse(chunk as Buffer));
+    const copy = { sandbox, files, positions };
+    for (let wanted: ReadingStep['again'] = 'last'; wanted; ) {
+      const isWhole: boolean = wanted === 'all' || newestTime(positions) === '';
+      const take = beginReading({ copied: { ...positions }, isWhole, fileMs, now: Date.now });
+      const response = await engine.logs(container, { follow, tail: isWhole ? 'all' : lastMessages }, signal);
+      wanted = undefined;
+      for await (const messages of messagesOf(response, options.terminal)) {
+        // The next agent may be writing already.
+        signal.throwIfAborted();
+        const step = take(messages);
+        appendAll(copy, step);
+        wanted = step.again;
+        if (wanted) break;
+      }
     }
-    appendNew(parse());
   };
 
   const bring = async (follow: boolean, signal: AbortSignal): Promise<void> => {
@@ -96,6 +107,15 @@ export function followLogs(
   };
 }
 
+/** How many messages to request at first when a reading continues; that is far cheaper than all of them. */
+const lastMessages = 2000;
+
+async function* messagesOf(response: AsyncIterable<Buffer>, terminal: boolean): AsyncIterable<LogMessage[]> {
+  const parse = createMessageParser(terminal);
+  for await (const chunk of response) yield parse(chunk);
+  yield parse();
+}
+
 type Files = Record<Stream, FileHandle>;
 
 /** A container's output on its way into the sandbox. */
@@ -118,24 +138,13 @@ function loadPosition(sandbox: string, name: Stream, file: FileHandle, start: nu
   return position;
 }
 
-/** @returns a function for one reading of the engine's logs, which appends what is new of the messages */
-function createAppender(copy: Copy): (messages: readonly LogMessage[]) => void {
-  const { positions } = copy;
-  const skip = { stdout: skipTo(positions.stdout), stderr: skipTo(positions.stderr) };
-  let isFirst = true;
-  return (messages) => {
-    const [first] = messages;
-    if (!first) return;
-    const times = names.map((name) => positions[name].time).filter((time) => time !== '');
-    if (isFirst && times.length > 0 && times.every((time) => time < first.time))
-      append(copy, 'stderr', Buffer.from(`${missingOutput}\n`), positions.stderr);
-    isFirst = false;
-    for (const name of names) {
-      const parts = messages.filter(({ stream }) => stream === name).map(skip[name]);
-      const fresh = Buffer.concat(parts.map((part) => part.fresh));
-      if (fresh.length > 0) append(copy, name, fresh, parts.at(-1)!.position);
-    }
-  };
+function appendAll(copy: Copy, { fresh, hasGap }: ReadingStep): void {
+  if (hasGap) append(copy, 'stderr', Buffer.from(`${missingOutput}\n`), copy.positions.stderr);
+  for (const name of names) {
+    const parts = fresh.filter(({ stream }) => stream === name);
+    const position = parts.at(-1)?.position;
+    if (position) append(copy, name, Buffer.concat(parts.map(({ data }) => data)), position);
+  }
 }
 
 /** It is synchronous, so that neither trimming nor the agent's end comes between its steps. @throws system errors */
