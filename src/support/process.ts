@@ -15,11 +15,14 @@ export interface ProcessIdentity {
   utc?: string | undefined;
 }
 
-/** The identity of a running process, or undefined. A zombie counts as ended. */
+/**
+ * The identity of a running process, or undefined. A zombie counts as ended. At the limit on open files, its start time
+ * is empty.
+ */
 export function identify(pid: number): ProcessIdentity | undefined {
   if (process.platform === 'linux') {
-    const stat = readStat(pid);
-    return stat && stat.state !== 'Z' && stat.state !== 'X' ? { pid, startTime: stat.startTime } : undefined;
+    const stat = statIfRunning(pid);
+    return stat && { pid, startTime: stat === 'unreadable' ? '' : stat.startTime };
   }
   listed = undefined;
   const utc = startTimeByPs(pid);
@@ -56,16 +59,20 @@ export function stateOf(identity: ProcessIdentity, mostAgeMs = 0): string | unde
 const lastStates = new WeakMap<ProcessIdentity, string | undefined>();
 
 function stateInProc(identity: ProcessIdentity): string | undefined {
-  const path = `/proc/${identity.pid}/stat`;
+  const stat = statIfRunning(identity.pid);
+  if (stat !== 'unreadable') lastStates.set(identity, stat?.startTime === identity.startTime ? stat.state : undefined);
+  return lastStates.get(identity);
+}
+
+/** `unreadable`: a process has the pid, but this one can't open any file, so it mustn't conclude that it has ended. */
+function statIfRunning(pid: number): ProcessStat | 'unreadable' | undefined {
+  const path = `/proc/${pid}/stat`;
   try {
     const stat = parseStat(readFileSync(path, 'utf8'));
-    const runs = stat?.startTime === identity.startTime && stat.state !== 'Z' && stat.state !== 'X';
-    lastStates.set(identity, runs ? stat.state : undefined);
+    return stat?.state === 'Z' || stat?.state === 'X' ? undefined : stat;
   } catch (error) {
-    // A process that was running hasn't ended just because this one can't open files.
-    if (!isOutOfFiles(error) || !existsSync(path)) lastStates.delete(identity);
+    return isOutOfFiles(error) && existsSync(path) ? 'unreadable' : undefined;
   }
-  return lastStates.get(identity);
 }
 
 /** The last answer of ps, which all questions in one turn of the event loop share. */

@@ -1,10 +1,12 @@
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createLeaderProxy, type LeaderView } from '../../../src/embedded/marathon/http/proxy.ts';
 import { createHttpServer, type HttpServer } from '../../../src/support/http-server.ts';
 import { silentLogger } from '../../../src/support/logger.ts';
 import { createNetwork } from '../../../src/support/network.ts';
+import { atFileLimit, noFileLimit } from '../../support/file-limit.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
 /** The leader's requests. */
@@ -115,6 +117,17 @@ describe('an instance that does not lead', () => {
     const response = await fetch(`${url}/v2/apps`);
     expect(response.status).toBe(502);
     expect(await response.json()).toEqual({ message: 'Connection to leader refused.' });
+  });
+
+  test.skipIf(noFileLimit)("answers 502 when it can't open a socket", async () => {
+    const client = connect(Number(new URL(url).port), '127.0.0.1');
+    await once(standby.server, 'connection');
+    const [answer] = await atFileLimit(() => {
+      client.write('GET /v2/apps HTTP/1.1\r\nHost: localhost\r\n\r\n');
+      return once(client, 'data');
+    });
+    client.destroy();
+    expect(String(answer)).toMatch(/^HTTP\/1.1 502 /);
   });
 
   test('holds a request that comes between two leaders until the next one leads', async () => {

@@ -6,12 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { journalPath, openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
+import { createCommands } from '../../../src/embedded/mesos-agent/processes/commands.ts';
+import { createProcessScans } from '../../../src/embedded/mesos-agent/processes/scans.ts';
 import { createProber, type ProbeTarget } from '../../../src/embedded/mesos-agent/tasks/probe.ts';
 import { createLogFile } from '../../../src/embedded/node-host/log-file.ts';
 import { createReporter } from '../../../src/embedded/node-host/status-file.ts';
 import type { LogStream } from '../../../src/embedded/node-host/stream-log.ts';
 import { parseZooConfig } from '../../../src/embedded/zookeeper/config.ts';
 import { claimDataFolder } from '../../../src/embedded/zookeeper/identity.ts';
+import { sandboxVariable } from '../../../src/protocols/mesos/task-record.ts';
 import { systemClock } from '../../../src/support/clock.ts';
 import { openFileView } from '../../../src/support/file-view.ts';
 import { silentLogger } from '../../../src/support/logger.ts';
@@ -54,6 +57,18 @@ describe.skipIf(noFileLimit)('at the limit on open files', () => {
     expect(isAlive(known)).toBe(true);
     const earlier = { pid: process.pid, startTime: '1' };
     expect(await atFileLimit(() => [isAlive(known), isAlive(earlier)])).toEqual([true, false]);
+  });
+
+  it('an agent can kill a task', async () => {
+    const commands = createCommands({ clock: systemClock, scans: createProcessScans(systemClock), folder });
+    const environment = { PATH: process.env.PATH ?? '', [sandboxVariable]: folder };
+    const task = await commands.launch({ directory: folder, command: ['sleep', '1000'], environment });
+    onTestFinished(() => commands.sweep(folder));
+    const end = await atFileLimit(() => {
+      task.kill(0);
+      return task.exited;
+    });
+    expect(end).toBeDefined();
   });
 
   it("ZooKeeper doesn't take its data for damaged", async () => {

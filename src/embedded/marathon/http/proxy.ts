@@ -5,6 +5,7 @@ import { messageOf, systemCode } from '../../../support/errors.ts';
 import { hopByHop, httpStream } from '../../../support/http-client.ts';
 import { type HttpAnswer, type HttpHandler, handled } from '../../../support/http-server.ts';
 import type { Network } from '../../../support/network.ts';
+import { isOutOfFiles } from '../../../support/open-files.ts';
 
 /** The leader, as far as this instance knows. */
 export type LeaderView =
@@ -104,7 +105,8 @@ async function passOn(
     const code = systemCode(error);
     if (code === 'ECONNREFUSED' || code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return nobodyThere;
     if (code === 'ECONNRESET' && (request.method === 'GET' || request.method === 'HEAD')) return nobodyThere;
-    if (code === 'ETIMEDOUT' || code === 'ECONNRESET')
+    // At this instance's limit on open files, too: 502 makes clients ask another one.
+    if (code === 'ETIMEDOUT' || code === 'ECONNRESET' || isOutOfFiles(error))
       return { status: 502, body: { message: `Connection to leader failed: ${messageOf(error)}` } };
     return { status: 500, body: { message: messageOf(error) } };
   }
