@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { mayBeDone } from '../clients/http.ts';
 import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/full-disk.ts';
 import type { RuntimeKind } from '../config/types.ts';
 import { statePaths } from '../runtime/paths.ts';
@@ -51,13 +52,19 @@ export function mayComeFromFullDisk(error: unknown): error is Error {
 export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
   const { kind, code, details } =
     error instanceof DevclusterError ? error : ({ kind: 'missing', code: 'DISK_FULL', details: {} } as const);
-  const next = ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT'].includes(code)
-    ? 'Marathon keeps the change and continues with it; `devcluster apps` shows how far it is.'
-    : 'After that, run the command again.';
   const original = error.message.replace(/^The disk is full: /, '');
   return new DevclusterError(kind, code, `${describeFullDisk(disk)}\n${original}`, {
-    hint: `${fullDiskHint(disk)} ${next}`,
+    hint: `${fullDiskHint(disk)} ${nextStep(error)}`,
     details: { ...(details as object | undefined), fullDisk: disk },
     cause: error,
   });
+}
+
+function nextStep(error: Error): string {
+  if (mayBeDone(error)) return 'After that, `devcluster apps` shows whether the change was stored.';
+  const { code, details } = error as Partial<DevclusterError>;
+  const isAccepted = (details as { deployment?: string } | undefined)?.deployment !== undefined;
+  return isAccepted && code !== 'ROLLED_BACK'
+    ? 'Marathon keeps the change and continues with it; `devcluster apps` shows how far it is.'
+    : 'After that, run the command again.';
 }

@@ -3,7 +3,7 @@ import { deployCompletely } from '../../apps/deployments/completion.ts';
 import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { type DeploymentOutcome, deployAndWait, type FailedDeployment } from '../../apps/deployments/deployment.ts';
 import { removalOf } from '../../apps/deployments/removal.ts';
-import { type Change, changeUnlocked } from '../../apps/deployments/unlocked-change.ts';
+import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { evidenceOf } from '../../apps/troubles/ask.ts';
 import type { Evidence, Trouble } from '../../apps/troubles/trouble.ts';
 import type { Force, MarathonClient } from '../../clients/marathon.ts';
@@ -15,6 +15,7 @@ import { whileItExists } from '../removed-cluster.ts';
 import { type CommandContext, numberOption } from '../spec.ts';
 import { confirmChange, type Destination } from './destination.ts';
 import { withStartAdvice } from './start-advice.ts';
+import { afterAcceptance, submitChange } from './submit-change.ts';
 
 const defaultTimeoutSeconds = 120;
 /**
@@ -55,7 +56,7 @@ export async function runDeployment(
   const goesOn = `'${title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
   let submitted: string | undefined;
   const submit = async (one: Change) => {
-    const result = await changeUnlocked(one, own.isAbandoned, context.options.force === true);
+    const result = await submitChange(one, own.isAbandoned, context.options.force === true);
     if (submitted) own.end(submitted);
     submitted = result.deploymentId;
     own.begin(submitted);
@@ -92,7 +93,7 @@ export async function runDeployment(
     ended = true;
     if (submitted) own.leave(submitted);
     step?.fail();
-    if (!isFailedDeployment(error)) throw error;
+    if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
     if (before) throw await undone(context, destination, error, before);
     throw destination.cluster ? await withStartAdvice(error, marathon, destination.cluster.plan.runtime) : error;
   } finally {

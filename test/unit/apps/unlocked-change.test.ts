@@ -9,6 +9,7 @@ import { runDeployment } from '../../../src/cli/deploying/deploying.ts';
 import { ownDeployments } from '../../../src/cli/deploying/own-deployments.ts';
 import type { CommandContext } from '../../../src/cli/spec.ts';
 import { createMarathonClient, type Force, type MarathonClient, marathonError } from '../../../src/clients/marathon.ts';
+import { DevclusterError } from '../../../src/support/errors.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
 
@@ -57,6 +58,34 @@ describe('a deployment in the way of a change', () => {
     const old = { title: 'deploy /a', apps: ['/a'], change: async () => ({ ...result, deploymentId: 'old' }) };
     await expect(runDeployment(context, place, old)).rejects.toThrow('no answer');
     expect(await change(false)).toBe(result);
+  });
+});
+
+describe('a command whose Marathon becomes unreachable after it has accepted the change', () => {
+  it('says that the change is stored', async () => {
+    const answers = [Promise.resolve([])];
+    const marathon = {
+      async *events() {
+        yield { eventType: 'event_stream_attached' };
+      },
+      deployments: () =>
+        answers.shift() ?? Promise.reject(new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'no answer')),
+    } as unknown as MarathonClient;
+    const context = {
+      options: { timeout: 0.001 },
+      progress: { steps: () => [] },
+      signal: new AbortController().signal,
+      lastWords: new Set(),
+    } as unknown as CommandContext;
+    // Records can't be written below a file; that doesn't fail the deployment.
+    const own = ownDeployments('/dev/null/deployments', false);
+    const place = { name: 'dev', url: 'http://dev', remote: false, marathon, mesos: async () => undefined, own };
+    await expect(
+      runDeployment(context, place, { title: 'deploy /a', apps: ['/a'], change: async () => result }),
+    ).rejects.toMatchObject({
+      code: 'SERVICE_UNREACHABLE',
+      message: expect.stringContaining('Marathon has stored the change'),
+    });
   });
 });
 

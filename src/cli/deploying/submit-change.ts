@@ -1,0 +1,42 @@
+import { type Change, changeUnlocked } from '../../apps/deployments/unlocked-change.ts';
+import { isUnreachable, mayBeDone } from '../../clients/http.ts';
+import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+
+/**
+ * Like `changeUnlocked`. If no Marathon answers in the end, but one has received the change, the error says that it may
+ * still take effect.
+ */
+export async function submitChange(
+  change: Change,
+  isAbandoned: (deployment: string) => boolean,
+  force: boolean,
+): Promise<DeploymentResult> {
+  let unanswered = false;
+  const attempt: Change = (options) =>
+    change(options).catch((error: unknown) => {
+      unanswered ||= mayBeDone(error);
+      throw error;
+    });
+  try {
+    return await changeUnlocked(attempt, isAbandoned, force);
+  } catch (error) {
+    const outcome = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
+    throw unanswered ? withOutcome(error, outcome, { unanswered }) : error;
+  }
+}
+
+/** Adds to an error that the deployment continues, if Marathon became unreachable after it had accepted it. */
+export function afterAcceptance(error: unknown, deployment: string): unknown {
+  return withOutcome(error, 'Marathon has stored the change, and continues with it when it is back.', { deployment });
+}
+
+function withOutcome(error: unknown, outcome: string, details: object): unknown {
+  if (!(error instanceof DevclusterError) || !isUnreachable(error)) return error;
+  const { kind, code, message, hint } = error;
+  return new DevclusterError(kind, code, `${message}\n${outcome}`, {
+    hint,
+    details: { ...(error.details as object | undefined), ...details },
+    cause: error,
+  });
+}
