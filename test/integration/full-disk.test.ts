@@ -1,0 +1,83 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { StatusDocument } from '../../src/cluster/status.ts';
+import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+
+describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
+  let disk: SmallDisk;
+  let place: Workplace;
+  let before: StatusDocument;
+  const status = () => place.json<StatusDocument>('status');
+  const pidsOf = ({ nodes }: StatusDocument) => nodes.map(({ services }) => services[0]?.pid);
+  const marathon = (path: string, init?: RequestInit) => fetch(`${before.endpoints?.marathon}${path}`, init);
+  const appOf = (id: string) =>
+    marathon(`/v2/apps/${id}`).then(
+      async (answer) => ((await answer.json()) as { app?: { tasksRunning: number; tasks: { id: string }[] } }).app,
+      () => undefined,
+    );
+  const definition = (id: string) => {
+    const file = join(place.folder, `${id}.json`);
+    writeFileSync(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.01, mem: 8, backoffSeconds: 0 }));
+    return file;
+  };
+  const slowly = { interval: 500, timeout: 90_000 };
+
+  /** Frees the disk, and expects that the same node processes recover without any command. */
+  async function expectRecovery() {
+    disk.free();
+    await expect.poll(async () => (await status()).state, slowly).toBe('running');
+    const after = await status();
+    expect(pidsOf(after)).toEqual(pidsOf(before));
+    expect(after).not.toHaveProperty('fullDisk');
+  }
+
+  beforeAll(async () => {
+    disk = await openSmallDisk();
+    place = await createWorkplace({ prefix: disk.prefix, env: { XDG_STATE_HOME: disk.path } });
+    before = await place.json<StatusDocument>('up', '--no-samples');
+    await place.json('deploy', definition('old'));
+  });
+  afterEach(() => disk.free());
+  afterAll(async () => {
+    await place?.close();
+    await disk?.close();
+  });
+
+  it('without space, names the disk, and recovers with its tasks', async () => {
+    const tasks = (await appOf('old'))?.tasks.map(({ id }) => id);
+    disk.fill('space');
+    // This is more than is left in the last block of ZooKeeper's log.
+    const big = { id: 'big', cmd: 'true', instances: 0, env: { TEXT: 'x'.repeat(20_000) } };
+    const headers = { 'Content-Type': 'application/json' };
+    const asked = new AbortController();
+    marathon('/v2/apps', { method: 'POST', headers, body: JSON.stringify(big), signal: asked.signal }).catch(() => {});
+    const reasons = async () => (await status()).nodes.flatMap(({ services }) => services.map(({ reason }) => reason));
+    await expect.poll(reasons, slowly).toContainEqual(expect.stringContaining('could not start'));
+    asked.abort();
+    disk.fill('space');
+    const fullDisk = { path: join(disk.path, 'devcluster'), lacks: 'space' };
+    expect(await status()).toMatchObject({ state: 'degraded', fullDisk });
+    expect((await place.run('status')).stdout).toContain(`The disk is full: no space is left for ${fullDisk.path}`);
+    const { error } = JSON.parse((await place.run('up', '--json')).stdout);
+    expect(error).toMatchObject({ code: 'DISK_FULL', details: { fullDisk } });
+    expect(error.hint).toContain('delete nothing in');
+    await expectRecovery();
+    expect((await appOf('old'))?.tasks.map(({ id }) => id)).toEqual(tasks);
+  });
+
+  it('without inodes, accepts a deployment, changes its leader, and completes the deployment later', async () => {
+    await expect.poll(() => appOf('old'), slowly).toBeDefined();
+    disk.fill('inodes');
+    expect(await place.json('deploy', definition('new'), '--no-wait')).toMatchObject({
+      deployments: [{ state: 'submitted' }],
+    });
+    const { stderr } = await place.run('update', 'new', '--set', 'env.A=1', '--timeout', '1');
+    expect(stderr).toContain('error: The disk is full: no inodes are left');
+    expect((await marathon('/v2/leader', { method: 'DELETE' })).status).toBe(200);
+    await expect.poll(async () => (await status()).state, slowly).toBe('degraded');
+    await expectRecovery();
+    await expect.poll(() => appOf('new'), slowly).toMatchObject({ tasksRunning: 1, env: { A: '1' } });
+  });
+});
