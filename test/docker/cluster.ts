@@ -1,5 +1,8 @@
+import { labels } from '../../src/components/docker-names.ts';
+import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
+import { httpCall } from '../../src/support/http-client.ts';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
-import { testEngine } from './test-engine.ts';
+import { socketPath, testEngine } from './test-engine.ts';
 
 /** The fields of `docker inspect` that tests use. */
 export interface Inspected {
@@ -28,6 +31,17 @@ export interface DockerWorkplace extends Workplace {
   remains(): Promise<string[]>;
 }
 
+/** The output of a cluster's node hosts. */
+async function logsOfNodes(cluster: string): Promise<string> {
+  const hosts = await testEngine.withLabel(`devcluster.cluster=${cluster}`, labels.build);
+  const logs = hosts.map(async (id) => {
+    const { status, body } = await httpCall(`http://docker/containers/${id}/logs?stdout=1&stderr=1`, { socketPath });
+    const { stdout, stderr } = createDemultiplexer(false)(status === 200 ? body : Buffer.alloc(0));
+    return Buffer.concat([...stdout, ...stderr]).toString();
+  });
+  return (await Promise.all(logs)).join('\n');
+}
+
 /** The environment of a user whose clusters run in Docker. */
 export async function createDockerWorkplace(
   env: Record<string, string> = {},
@@ -36,6 +50,8 @@ export async function createDockerWorkplace(
   const place = await createWorkplace({
     env: { DEVCLUSTER_RUNTIME: 'docker', DEVCLUSTER_ENGINE: 'embedded', ...env },
     prefix,
+    // Tests with an engine of their own may run without the usual one.
+    logs: (cluster) => logsOfNodes(cluster).catch(() => ''),
   });
   const path = (name: string) => `/containers/devcluster-${place.cluster}-${name}`;
   return {

@@ -5,6 +5,7 @@ import { chown, cp, mkdtemp, rm } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { watchUncaught } from '../support/uncaught.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -36,7 +37,9 @@ export interface Workplace {
   environment: Readonly<Record<string, string | undefined>>;
   /** Pids of everything that was started below the state folder and still runs. */
   leftovers(): number[];
-  /** `down`, then removes the folders. */
+  /** The uncaught errors of its nodes so far, for a test that expects some; they no longer fail `close`. */
+  takeUncaught(): Promise<string[]>;
+  /** `down`, then removes the folders. @throws if a node has logged an uncaught error, even one that was removed since */
   close(): Promise<void>;
 }
 
@@ -52,6 +55,10 @@ export async function createWorkplace(
     prefix?: readonly string[];
     /** The Node.js that runs the commands; default: that of the tests. */
     node?: string;
+    /** The command's file, if it is that of a copy of the package. */
+    bin?: () => string;
+    /** Reads the logs of the cluster's nodes, if they aren't in the state folder. */
+    logs?: (cluster: string) => Promise<string>;
   } = {},
 ): Promise<Workplace> {
   if (!existsSync(join(packageFolder, 'dist', 'node-host.cjs')))
@@ -76,9 +83,12 @@ export async function createWorkplace(
     NO_COLOR: '1',
     ...options.env,
   };
+  const uncaught = watchUncaught(() => [stateHome]);
+  const readLogs = async () => uncaught.add((await options.logs?.(cluster)) ?? '');
   const start: Workplace['start'] = (args, env = {}, input) => {
+    uncaught.look();
     const [program, ...before] = [...(options.prefix ?? []), options.node ?? process.execPath];
-    const child = spawn(program!, [...before, command, ...args], {
+    const child = spawn(program!, [...before, options.bin?.() ?? command, ...args], {
       cwd: folder,
       env: { ...environment, ...env },
       stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
@@ -101,7 +111,11 @@ export async function createWorkplace(
     }));
     return { child, ended };
   };
-  const run = (...args: string[]) => start(args).ended;
+  const run = async (...args: string[]) => {
+    // These may remove containers, and with them their logs.
+    if (options.logs && args.some((word) => ['down', 'prune', 'up'].includes(word))) await readLogs();
+    return start(args).ended;
+  };
   return {
     stateHome,
     folder,
@@ -116,9 +130,11 @@ export async function createWorkplace(
       return JSON.parse(result.stdout);
     },
     leftovers: () => processesNaming(stateHome),
+    takeUncaught: () => readLogs().then(uncaught.take),
     async close() {
       await run('down');
       await rm(folder, { recursive: true, force: true });
+      uncaught.close();
     },
   };
 }

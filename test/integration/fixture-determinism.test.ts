@@ -3,8 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, type DevclusterError, type StatusDocument, startCluster } from '../../src/fixture/index.ts';
+import { watchUncaught } from '../support/uncaught.ts';
 
 let stateHome: string;
+const uncaught = watchUncaught(() => [stateHome]);
+afterAll(() => uncaught.close());
 beforeAll(async () => {
   stateHome = await mkdtemp(join(tmpdir(), 'fixture-determinism-'));
 });

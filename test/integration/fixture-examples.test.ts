@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
@@ -20,6 +21,8 @@ let stateHome: string;
 let project: string;
 let running: ChildProcess[] = [];
 
+const uncaught = watchUncaught(() => [stateHome]);
+afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-examples-')));
   installed = join(folder, 'installed');

@@ -11,6 +11,7 @@ import { findPrograms } from '../../src/apps/catalog/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
 import { withZooKeeper } from '../../src/fixture/state.ts';
 import { skipped } from '../support/skipped.ts';
+import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
 
 const run = promisify(execFile);
@@ -25,6 +26,8 @@ const errorOf = (promise: Promise<unknown>): Promise<DevclusterError> =>
     (error) => error,
   );
 
+const uncaught = watchUncaught(() => [stateHome]);
+afterAll(() => uncaught.close());
 beforeAll(async () => {
   stateHome = await mkdtemp(join(tmpdir(), 'fixture-library-'));
 });

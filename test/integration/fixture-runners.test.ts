@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { skipped } from '../support/skipped.ts';
+import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
@@ -14,6 +15,8 @@ const others = join(packageFolder, 'test', 'runners', 'node_modules');
 
 /** Has the package and the runners installed, and a project for each runner. */
 let folder: string;
+const uncaught = watchUncaught(() => pathsIn(folder).map((project) => join(project, 'state')));
+afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-runners-')));
   const modules = join(folder, 'node_modules');

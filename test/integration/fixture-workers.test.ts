@@ -4,10 +4,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { saveFailure } from '../../src/fixture/failure.ts';
 import { joinCluster, startTestRun, type TestRun } from '../../src/fixture/test-run.ts';
+import { watchUncaught } from '../support/uncaught.ts';
 
 let stateHome: string;
 let run: TestRun;
 let stop: () => Promise<void>;
+const uncaught = watchUncaught(() => [stateHome]);
+afterAll(() => uncaught.close());
 beforeAll(async () => {
   stateHome = await mkdtemp(join(tmpdir(), 'fixture-workers-'));
   ({ run, stop } = await startTestRun({

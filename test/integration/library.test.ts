@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
@@ -31,6 +32,8 @@ console.log(JSON.stringify({
 
 describe('the library', () => {
   let state: string;
+  const uncaught = watchUncaught(() => [state]);
+  afterAll(() => uncaught.close());
   beforeEach(async () => {
     state = await mkdtemp(join(tmpdir(), 'library-'));
   });
