@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SampleValues } from '../apps/definitions/samples.ts';
 import { servicesOf } from '../plan/services.ts';
@@ -17,10 +18,12 @@ export async function sampleValues(
     servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos'),
   );
   const image = realAgents ? await runtime.samplesImage?.() : undefined;
+  // The cluster may have been started by a devcluster or Node.js that was moved since.
+  const orOwn = (path: string, own: string) => (plan.runtime === 'process' && !existsSync(path) ? own : path);
   return {
     cluster: { name: plan.name, domain: plan.domain },
-    node: site.nodeBinary,
-    samplesDir: site.samplesDir,
+    node: orOwn(site.nodeBinary, process.execPath),
+    samplesDir: orOwn(site.samplesDir, join(templatesDir, 'samples')),
     nodes: plan.nodes.length,
     image,
   };

@@ -4,6 +4,7 @@ import type { UnitStatus } from '../runtime/types.ts';
 import { describeBuild, thisBuild } from '../support/build.ts';
 import type { Progress } from '../support/progress.ts';
 import { settleAll } from '../support/settle.ts';
+import { defects } from './node-failure.ts';
 import { startAndWait, type WaitOptions } from './readiness/wait.ts';
 import { doWork, type Work } from './work.ts';
 
@@ -11,11 +12,13 @@ import { doWork, type Work } from './work.ts';
 export interface Renewal {
   unit: UnitPlan;
   title: string;
+  /** Whether its host can't be sent requests. */
+  isUnreachable?: boolean;
 }
 
 /**
- * The running units to restart, one after the other: those with an earlier configuration, and those of an older
- * devcluster. Units of a newer one are left alone.
+ * The running units to restart, one after the other: those with an earlier configuration, those of an older
+ * devcluster, and those that have lost something. Units of a newer one are left alone.
  * @param changed ids of the units whose configuration has changed
  */
 export function findRenewals(
@@ -27,11 +30,17 @@ export function findRenewals(
     .flatMap((node) => node.units)
     .flatMap((unit) => {
       const status = statuses.find(({ id }) => id === unit.id);
-      return status?.state === 'running' || status?.state === 'paused' ? [{ unit, age: status.other?.age }] : [];
+      return status?.state === 'running' || status?.state === 'paused'
+        ? [{ unit, age: status.other?.age, defect: status.defect }]
+        : [];
     });
   return {
     newer: running.flatMap(({ unit, age }) => (age === 'newer' ? [unit.id] : [])),
-    renewals: running.flatMap(({ unit, age }) => {
+    renewals: running.flatMap(({ unit, age, defect }): Renewal[] => {
+      if (defect && age !== 'newer')
+        return [
+          { unit, title: `Restarting ${unit.id}: ${defects[defect]}`, isUnreachable: defect === 'no-control-socket' },
+        ];
       if (age === 'newer' || (!age && !changed.includes(unit.id))) return [];
       const reason = changed.includes(unit.id) ? 'its new configuration' : `devcluster ${describeBuild(thisBuild())}`;
       return [{ unit, title: `Restarting ${unit.id} with ${reason}` }];
@@ -54,9 +63,12 @@ export async function renewNodes(
   if (renewals.length === 0) return work;
   const { runtime, plan, signal, progress } = options;
   const only = (...kinds: Work['kind'][]) => work.filter(({ kind }) => kinds.includes(kind));
+  // A host that can't be told of a partition's end learns of it at its start, so these all restart with the first.
+  const unreachable = only('heal').length > 0 ? renewals.filter(({ isUnreachable }) => isUnreachable) : [];
+  await settleAll(unreachable.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
   await doWork(runtime, plan, only('heal', 'resume'), { signal });
   await doWork(runtime, plan, only('start-services'), { signal }).catch(() => {});
-  let down = only('start');
+  let down = [...only('start'), ...unreachable.map(({ unit }): Work => ({ kind: 'start', unit }))];
   for (const { unit, title } of renewals) {
     const node = nodeOf(plan, unit);
     const [step] = progress.steps([title]);

@@ -8,11 +8,12 @@ import { describeOther } from '../migrations/node-programs.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
-import type { PortsStatus, Runtime, UnitStatus } from '../runtime/types.ts';
+import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { describeOverload } from '../support/attentive-clock.ts';
 import { clientsOf } from './clients.ts';
 import type { ClusterContext } from './context.ts';
 import { credentialsOf } from './credentials.ts';
+import { defects, describeFailure, type NodeFailure } from './node-failure.ts';
 import { probe } from './readiness/probes.ts';
 import type { Leaders } from './readiness/state.ts';
 import type { PlannedRecord } from './record.ts';
@@ -41,6 +42,8 @@ export interface NodeReport {
   state: NodeState;
   /** What slows it down, is wrong with its data, or that it runs another version of devcluster. */
   warning?: string;
+  /** Why it has failed; or why it last did, if it was restarted automatically. */
+  failure?: NodeFailure;
   services: ServiceReport[];
 }
 
@@ -125,6 +128,8 @@ export async function describe(
   const ports = runtime.inspectPorts?.(plan);
   // Awaited only when the services have answered.
   ports?.catch(() => {});
+  // They only explain the state of nodes.
+  const failing = runtime.inspectFailures?.(plan).catch(() => []);
   const { units, observed } = await observe(plan, runtime, ask);
 
   // A leader that is cut off from the others believes for a while that it still leads.
@@ -160,13 +165,14 @@ export async function describe(
     }),
   );
   const accessNotes = accessNotesOf(record, runtime);
-  const portForwarder = await ports;
+  const [portForwarder, failures = []] = await Promise.all([ports, failing]);
   const nodes = observed.map(
     ({ node, services }): NodeReport => ({
       name: node.name,
       address: node.site.address,
       state: nodeState(node, units),
       ...warningOf(node, units, services),
+      ...failureOf(node, units, failures),
       services: services.map(({ service, state, health }) => {
         const { registration } = definitions[service.component];
         // Only the leading master knows which services are registered, if there is one.
@@ -311,8 +317,23 @@ function warningOf(
   const lostMs = Math.max(0, ...own.map((unit) => unit.lostMs ?? 0));
   const others = own.flatMap(({ state, other }) => (other && state !== 'stopped' ? describeOther(other) : []));
   const troubles = services.flatMap(({ health }) => (health.ready ? (health.troubles ?? []) : []));
-  const warnings = [describeOverload('this node', lostMs) ?? [], troubles, others].flat();
+  const lost = own.flatMap(({ defect, other }) => {
+    if (!defect) return [];
+    return other ? defects[defect] : `${defects[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
+  });
+  const warnings = [describeOverload('this node', lostMs) ?? [], troubles, lost, others].flat();
   return warnings.length === 0 ? {} : { warning: warnings.join('; ') };
+}
+
+/** A unit that is down matters more than one that runs again. */
+function failureOf(
+  node: NodePlan,
+  units: ReadonlyMap<string, UnitStatus>,
+  failures: readonly UnitFailure[],
+): Pick<NodeReport, 'failure'> {
+  const own = failures.filter(({ unit }) => units.get(unit)?.node === node.name);
+  const failure = own.find(({ restart }) => restart !== 'done') ?? own[0];
+  return failure ? { failure: describeFailure(node.name, failure) } : {};
 }
 
 function clusterState(nodes: readonly NodeReport[], ports: PortsStatus | undefined): ClusterState {

@@ -19,6 +19,11 @@ export function compareProgram(build: Build | undefined, own = thisBuild()): Oth
   return { age: build.time > own.time ? 'newer' : 'older', build };
 }
 
+/** For a node that can't be asked: only the settings of the first release have no `access`. */
+export function programOfUnitFile(settings: object): OtherProgram | undefined {
+  return 'access' in settings ? undefined : { age: 'first' };
+}
+
 /** What a status says about such a node. */
 export function describeOther({ age, build }: OtherProgram): string {
   const program = build ? `devcluster ${describeBuild(build)}` : 'an earlier devcluster';

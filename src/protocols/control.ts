@@ -95,6 +95,26 @@ export interface HostSpec {
 /** Content of the pid file: the identity of the node's host process, and its control socket. */
 export interface HostRecord extends ProcessIdentity {
   controlSocket: string;
+  /** Only in the record by whoever started the host, until the host writes its own. */
+  starting?: true | undefined;
+  /**
+   * The paths of its Node.js and its script. Hosts that name them open their control socket again on SIGHUP; those up to
+   * 7d0d0a0 do neither.
+   */
+  program?: readonly string[] | undefined;
+  /** The node's last internal error since a command started it. */
+  crash?: Crash | undefined;
+  /** Why it has ended: by `crash`, without starting another host, or by `node kill`. */
+  end?: 'crashed' | 'killed' | undefined;
+}
+
+/** An internal error that ended a host. */
+export interface Crash {
+  error: string;
+  /** In ISO 8601. */
+  time: string;
+  /** How many there were in a row, including this one. */
+  count: number;
 }
 
 /**
@@ -116,7 +136,7 @@ export interface ClockStatus {
   aheadMs: number;
 }
 
-export interface HostStatus extends ProcessIdentity {
+export interface HostStatus extends ProcessIdentity, Pick<HostRecord, 'program' | 'crash'> {
   cluster: string;
   node: string;
   cut: readonly string[];

@@ -2,6 +2,7 @@ import type { NeededImage } from '../components/image-sets.ts';
 import type { OtherProgram } from '../migrations/node-programs.ts';
 import type { ClusterPlan, NodePlan, PortName, RuntimeKind, Site, UnitPlan } from '../plan/types.ts';
 import type { Component } from '../protocols/components.ts';
+import type { Crash } from '../protocols/control.ts';
 import type { Progress } from '../support/progress.ts';
 
 export type UnitState = 'running' | 'paused' | 'stopped' | 'failed';
@@ -20,8 +21,22 @@ export interface UnitStatus {
   lostMs?: number;
   /** Only for a node's host that runs the program of another build. */
   other?: OtherProgram | undefined;
+  /** What a running unit has lost; only a restart of the unit repairs that. */
+  defect?: UnitDefect | undefined;
   /** Components cut off from their peers by a partition. */
   partitioned: boolean;
+}
+
+export type UnitDefect = 'no-control-socket' | 'no-installation';
+
+/** Why a unit has ended without being stopped. */
+export interface UnitFailure extends Partial<Crash> {
+  unit: string;
+  /** `killed`: by `node kill`. `removed`: its container. */
+  cause: 'internal-error' | 'killed' | 'out-of-memory' | 'machine-restarted' | 'removed' | 'unknown';
+  /** Whether it has been restarted automatically, is about to be, or stays down. */
+  restart: 'done' | 'pending' | 'none';
+  exitCode?: number;
 }
 
 export interface InspectOptions {
@@ -171,6 +186,8 @@ export interface Runtime {
   /** Advances the clock of apps on a node's embedded services; resolves when everything that became due has run. */
   advance(plan: ClusterPlan, node: NodePlan, ms: number): Promise<void>;
   inspect(plan: ClusterPlan, options?: InspectOptions): Promise<UnitStatus[]>;
+  /** The failures of units that are down, and of those that were restarted since a command started them. */
+  inspectFailures?(plan: ClusterPlan): Promise<UnitFailure[]>;
   /** Sentences about who can use a cluster that isn't shared, if not simply its owner. */
   accessNotes?(plan: ClusterPlan): string[];
   /** Reports events of the plan's units until the signal aborts. */

@@ -12,6 +12,7 @@ import { identify, isAlive, readStat } from '../../src/support/process.ts';
 import { retry } from '../../src/support/retry.ts';
 import { eventually } from '../support/eventually.ts';
 import { siteRequest } from '../unit/runtime/sites.ts';
+import { processesNaming } from './devcluster.ts';
 import { type Bench, contextOf, createBench, startTask, urlOf } from './fake-host/index.ts';
 import { fakePlan } from './fake-host/plan.ts';
 
@@ -134,21 +135,86 @@ describe('three hosts', () => {
     seen.stop();
   });
 
-  it('exit with code 70 on an unhandled error, and log it', async () => {
-    const { plan, seen } = await up('crash');
-    await httpCall(`${urlOf(plan, 'node-1', 'zookeeper')}/throw`, { method: 'POST' });
-    await seen.until((events) => count(events, 'unit-exited') === 1);
-    const event = seen.events.at(-1);
-    expect(event).toMatchObject({ unit: 'node-1', reason: expect.stringContaining('ended with code 70') });
-    expect(event).toMatchObject({ reason: expect.stringContaining('nobody handles this') });
-    seen.stop();
-  });
-
   it('show a readable title in the process list', async () => {
     const { plan, seen } = await up('titles');
     const { pid } = await recordOf(plan, 'node-1');
     expect(await readFile(`/proc/${pid}/cmdline`, 'utf8')).toMatch(/^devcluster: titles node-1/);
     seen.stop();
+  });
+});
+
+describe('a host with an unhandled error', () => {
+  const throwIn = (plan: ClusterPlan, body = '') =>
+    httpCall(`${urlOf(plan, 'node-1', 'zookeeper')}/throw`, { method: 'POST', body }).catch(() => {});
+  const pidOf = async (plan: ClusterPlan) => (await contextOf(urlOf(plan, 'node-1', 'zookeeper'))).pid;
+  /** Resolves when another host answers. */
+  async function crash(plan: ClusterPlan, body = '') {
+    const before = await pidOf(plan);
+    await throwIn(plan, body);
+    await eventually(async () => expect(await pidOf(plan)).not.toBe(before));
+  }
+  async function upAlone(name: string, on = runtime) {
+    names.push(name);
+    const plan = fakePlan(name, await on.reserve(siteRequest(name)));
+    await on.start(plan, plan.nodes[0]!.units[0]!);
+    await eventually(() => pidOf(plan));
+    return plan;
+  }
+
+  it('is replaced, with its tasks, its partition and its stopped services', async () => {
+    const { plan, seen } = await up('crash');
+    const node = nodeOf(plan, 'node-1');
+    const task = await startTask(plan, 'node-1', 'sleep 1000');
+    await runtime.partition(plan, node, true);
+    await runtime.stopService(plan, node, 'marathon');
+    await crash(plan);
+
+    const { host, port } = nodeOf(plan, 'node-2').site.published.marathon;
+    const dial = async () => (await httpCall(`${urlOf(plan, 'node-1', 'zookeeper')}/dial/${host}/${port}`)).status;
+    expect(await dial()).toBe(502);
+    expect(livesStill(task)).toBe(true);
+    expect((await runtime.inspect(plan))[0]).toMatchObject({
+      state: 'running',
+      stoppedServices: [{ component: 'marathon' }],
+    });
+    expect(await runtime.inspectFailures?.(plan)).toMatchObject([
+      { unit: 'node-1', cause: 'internal-error', restart: 'done', error: 'nobody handles this', count: 1 },
+    ]);
+    expect(await readFile(join(folderOf(plan, 'node-1'), 'logs/host.log'), 'utf8')).toContain('unhandled error');
+
+    // A request at the moment of a crash reaches the next host.
+    await throwIn(plan);
+    await runtime.partition(plan, node, false);
+    expect(await eventually(dial)).toBe(200);
+    expect(count(seen.events, 'unit-exited')).toBe(0);
+    seen.stop();
+  });
+
+  it('is replaced five times in a row, even at the limit of open files, and then stays down', async () => {
+    const nodeBinary = join(bench.folder, 'few-files');
+    await writeFile(nodeBinary, `#!/bin/sh\nulimit -n 128\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
+    const plan = await upAlone('crashes', bench.runtime({ nodeBinary }));
+    const seen = watch(runtime, plan);
+    for (let restarts = 0; restarts < 5; restarts++) await crash(plan, 'EMFILE');
+    await throwIn(plan, 'EMFILE');
+    await seen.until((events) => count(events, 'unit-exited') === 1);
+    expect(seen.events.at(-1)).toMatchObject({ reason: expect.stringContaining('crashed 6 times in a row') });
+    expect(await runtime.inspectFailures?.(plan)).toMatchObject([
+      { cause: 'internal-error', restart: 'none', error: expect.stringContaining('EMFILE'), count: 6 },
+    ]);
+    seen.stop();
+
+    await runtime.start(plan, plan.nodes[0]!.units[0]!);
+    expect(await runtime.inspectFailures?.(plan)).toEqual([]);
+  });
+
+  it.each(['kill', 'stop', 'remove'] as const)('stays down after %s at the same moment', async (action) => {
+    const plan = await upAlone(`crash-${action}`);
+    await throwIn(plan);
+    if (action === 'remove') await runtime.remove(plan.name, { keepData: false });
+    else await runtime[action](plan, plan.nodes[0]!);
+    expect(processesNaming(folderOf(plan, 'node-1'))).toEqual([]);
+    expect(await runtime.inspectFailures?.(plan)).toMatchObject(action === 'kill' ? [{ cause: 'killed' }] : []);
   });
 });
 

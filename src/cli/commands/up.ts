@@ -16,6 +16,7 @@ import { clusterFlags, readConfiguration } from '../configuration.ts';
 import { type Deployed, deployDefinitions, runDeployment } from '../deploying/deploying.ts';
 import { clusterApps } from '../deploying/destination.ts';
 import { clusterContext } from '../open-cluster.ts';
+import { repairSamples } from '../repair-samples.ts';
 import type { CommandContext, Style } from '../spec.ts';
 import { formatAccessNotes, formatEndpoints } from '../status/text.ts';
 import { formatList } from '../terminal/table.ts';
@@ -43,7 +44,7 @@ export async function run(context: CommandContext): Promise<number> {
   let deployed: Deployed[];
   try {
     await storeSecrets(context, result);
-    deployed = await deployApps(context, result, definitions);
+    deployed = [...(await repairSamples(context, result)), ...(await deployApps(context, result, definitions))];
     context.signal.throwIfAborted();
   } catch (error) {
     if (context.signal.aborted && options.keepFailed !== true)

@@ -35,6 +35,8 @@ function troubleChanges(before: readonly AppTrouble[], after: readonly AppTroubl
 function nodeChanges(before: NodeReport | undefined, after: NodeReport): string[] {
   if (!before) return [`${after.name}: ${after.state}`];
   const changes = before.state === after.state ? [] : [`${after.name}: ${before.state} → ${after.state}`];
+  if (after.failure && after.failure.message !== before.failure?.message)
+    changes.push(`${after.name}: ${after.failure.message}`);
   // If a node stops or fails, it is obvious what happens to its services.
   if (after.state !== 'running' || before.state !== 'running') return changes;
   for (const service of after.services) {

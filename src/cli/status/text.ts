@@ -48,9 +48,22 @@ export function formatStatus(status: StatusDocument, style: Style): string {
       ? [`${style.red('✖')} apps: no Marathon answers, so nobody knows how they are`]
       : [];
   const troubles = formatTroubles(status.troubles ?? [], style);
-  const remarks = [...unhealthy, ...closed, ...unknown, ...troubles, ...warnings];
+  const remarks = [
+    ...status.nodes.flatMap((node) => formatFailure(node, style)),
+    ...unhealthy,
+    ...closed,
+    ...unknown,
+    ...troubles,
+    ...warnings,
+  ];
   if (remarks.length > 0) lines.push('', ...remarks);
   return lines.join('\n');
+}
+
+function formatFailure({ name, failure }: NodeReport, style: Style): string[] {
+  if (!failure) return [];
+  const mark = failure.restart === 'done' ? style.yellow('!') : style.red('✖');
+  return [`${mark} ${name}: ${failure.message}`, `  ${style.dim(failure.hint)}`];
 }
 
 /** The reasons why apps don't run, one a line. Those that only take time aren't marked as errors. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import { type HttpAnswer, HttpError } from '../../support/http-server.ts';
 import { packageRoot } from '../../support/package-root.ts';
+import { missingInstallation } from './installation.ts';
 import { commonHeaders } from './rules.ts';
 
 /** The actions on nodes, with their commands. */
@@ -29,6 +30,8 @@ export async function actOnNode(
     throw new HttpError(501, {
       message: cluster.faults === true ? "This console doesn't control nodes" : cluster.faults,
     });
+  const missing = missingInstallation();
+  if (missing) throw new HttpError(501, missing);
   // A name that begins with a hyphen would be taken for an option.
   const args = ['--json', '--cluster', cluster.name, ...command, '--', node];
   const { PATH, HOME, USER } = process.env;

@@ -3,6 +3,7 @@ import { extname, join } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
 import type { HttpAnswer, HttpRequest } from '../../support/http-server.ts';
 import { packageRoot } from '../../support/package-root.ts';
+import { missingInstallation } from './installation.ts';
 import { commonHeaders } from './rules.ts';
 
 /** The output of the build for src/console/. */
@@ -56,8 +57,9 @@ function missing(path: string): HttpAnswer {
     status: 404,
     headers: commonHeaders,
     body:
-      path === '/'
+      missingInstallation() ??
+      (path === '/'
         ? { message: "The console's page is not built", hint: 'Run `npm run build`.' }
-        : { message: `There is no ${path}` },
+        : { message: `There is no ${path}` }),
   };
 }

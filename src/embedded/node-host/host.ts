@@ -1,11 +1,12 @@
-import { chmodSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Component } from '../../protocols/components.ts';
 import type { Access, ControlEvent, HostRecord, HostSpec, ServiceStatus } from '../../protocols/control.ts';
+import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
 import { type AttentiveClock, createAttentiveClock } from '../../support/attentive-clock.ts';
 import { type Build, thisBuild } from '../../support/build.ts';
 import { type Clock, createMovableClock, type MovableClock } from '../../support/clock.ts';
-import { writeFileAtomicSync } from '../../support/files.ts';
+import { messageOf } from '../../support/errors.ts';
 import { createLogger, type Logger } from '../../support/logger.ts';
 import { type Admission, createNetwork } from '../../support/network.ts';
 import { createPeerKeys } from '../../support/peer-keys.ts';
@@ -16,12 +17,14 @@ import { createNetworkAccess } from '../access/network-access.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
 import type { LoadComponent } from './components.ts';
 import { type Controlled, type ControlServer, createControlServer } from './control-server.ts';
+import { openSocket, socketReopener } from './control-socket.ts';
 import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { createLogFile, type LogFile } from './log-file.ts';
 import { endOtherProcesses } from './other-processes.ts';
 import { programStart } from './program.ts';
 import { createReporter } from './status-file.ts';
 import { createLogStream, type LogStream } from './stream-log.ts';
+import type { Handover, NodeState } from './successor.ts';
 import { type Supervisor, supervise } from './supervisor.ts';
 
 export interface Host {
@@ -31,6 +34,9 @@ export interface Host {
   readonly started: Promise<void>;
   /** Writes all pending log lines to the files. */
   flush(): void;
+  state(): NodeState;
+  /** Opens the control socket again if it was removed. */
+  reopenControl(): Promise<void>;
   /** Stops the services in order, then the host's own parts. */
   stop(): Promise<void>;
 }
@@ -61,7 +67,7 @@ function openLog({ scope, files, stdout, folder }: Logs, name: string): { file: 
 /** What a node's services and its control socket share. */
 interface Running {
   readonly spec: HostSpec;
-  readonly identity: ProcessIdentity;
+  readonly record: HostRecord;
   /** Read at the start: the files of another build may be in the same place later. */
   readonly build: Build;
   readonly logs: Logs;
@@ -71,39 +77,51 @@ interface Running {
   readonly supervisors: Map<Component, Supervisor>;
   /** Destinations to which the services may not connect. */
   cut: readonly string[];
+  /** Services that were stopped on request. */
+  readonly stopped: Set<Component>;
 }
 
 /**
  * Runs a node's services in this process, each with its own arguments, variables, log file and network. Resolves when
  * the control socket listens and the services are being started.
+ * @param handover from the node's last host, if that crashed
  * @throws if the node's folders can't be written or the socket can't be opened
  */
-export async function runHost(spec: HostSpec, load: LoadComponent, systemClock: Clock): Promise<Host> {
+export async function runHost(
+  spec: HostSpec,
+  load: LoadComponent,
+  systemClock: Clock,
+  handover?: Handover,
+): Promise<Host> {
   const scope = createScope();
-  mkdirSync(dirname(spec.controlSocket), { recursive: true, mode: 0o700 });
-  // In a container, Docker may have created the folder with other permissions, as a parent of a mount.
-  chmodSync(dirname(spec.controlSocket), 0o700);
+  mkdirSync(dirname(spec.pidFile), { recursive: true, mode: 0o700 });
   const logs = openLogs(scope, spec.logsDir);
   const { log } = openLog(logs, 'host');
   const clock = createAttentiveClock(systemClock, log.warn);
   const host: Running = {
     spec,
-    identity: ownIdentity(),
+    record: {
+      ...ownIdentity(),
+      controlSocket: spec.controlSocket,
+      program: [process.execPath, ...process.argv.slice(1, 2)],
+      crash: handover?.crash,
+    },
     build: thisBuild(),
     logs,
     log,
     clock,
     appClock: createMovableClock(clock),
     supervisors: new Map(),
-    cut: spec.cut,
+    cut: handover?.state?.cut ?? spec.cut,
+    stopped: new Set(handover?.state?.stopped),
   };
   try {
+    if (handover?.state?.aheadMs) await host.appClock.advance(handover.state.aheadMs);
     const control = createControlServer(controlledBy(host), log);
     superviseAll(host, scope, load, control);
     writeFiles(spec);
-    writeRecord(spec, host.identity);
-    scope.defer(() => removeRecord(spec, host.identity));
-    await listen(spec, control);
+    scope.defer(() => removeRecord(spec, host.record));
+    await announce(host, control);
     scope.defer(() => control.close());
     scope.defer(() => stopInOrder([...host.supervisors.values()], log));
     if (spec.alone)
@@ -114,15 +132,19 @@ export async function runHost(spec: HostSpec, load: LoadComponent, systemClock: 
       });
     if (spec.keepFresh.length > 0) scope.defer(clock.every(dayMs, () => refresh(spec.keepFresh)));
 
-    const started = Promise.all([...host.supervisors.values()].map((supervisor) => supervisor.start())).then(() =>
+    const wanted = [...host.supervisors].filter(([component]) => !host.stopped.has(component));
+    const started = Promise.all(wanted.map(([, supervisor]) => supervisor.start())).then(() =>
       log.info('services were started', { afterMs: Math.round(performance.now()) }),
     );
+    const reopen = socketReopener(control, spec.controlSocket, log);
     return {
       log,
       started,
       flush: () => {
         for (const file of logs.files) file.flush();
       },
+      state: () => ({ cut: host.cut, stopped: [...host.stopped], aheadMs: aheadMs(host) }),
+      reopenControl: async () => (scope.closed ? undefined : reopen()),
       stop: () => scope.close(),
     };
   } catch (error) {
@@ -179,17 +201,21 @@ function statusesOf({ supervisors }: Running): ServiceStatus[] {
   return [...supervisors.values()].map((supervisor) => supervisor.status());
 }
 
+function aheadMs({ appClock, clock }: Running): number {
+  return Math.round(appClock.monotonic() - clock.monotonic());
+}
+
 /** The operations for the control socket. */
 function controlledBy(host: Running): Controlled {
-  const { spec, identity, build, clock, appClock, log, supervisors } = host;
-  const aheadMs = () => Math.round(appClock.monotonic() - clock.monotonic());
+  const { spec, build, clock, appClock, log, supervisors } = host;
+  const { controlSocket: _, ...record } = host.record;
   return {
     status: () => ({
-      ...identity,
+      ...record,
       cluster: spec.cluster,
       node: spec.node,
       cut: host.cut,
-      clock: { aheadMs: aheadMs() },
+      clock: { aheadMs: aheadMs(host) },
       lostMs: Math.round(clock.lostMs()),
       build,
       services: statusesOf(host),
@@ -198,6 +224,8 @@ function controlledBy(host: Running): Controlled {
       const supervisor = supervisors.get(component);
       if (!supervisor) return undefined;
       log.info('received a request', { action, component });
+      if (action === 'stop') host.stopped.add(component);
+      else host.stopped.delete(component);
       return perform(supervisor, action);
     },
     cut(destinations) {
@@ -209,7 +237,7 @@ function controlledBy(host: Running): Controlled {
     async advance(ms) {
       log.info('the clock of apps was advanced', { ms });
       await appClock.advance(ms);
-      return { aheadMs: aheadMs() };
+      return { aheadMs: aheadMs(host) };
     },
   };
 }
@@ -248,33 +276,36 @@ function countStart(spec: HostSpec): number {
   } catch {
     // This is the first start.
   }
-  writeFileSync(file, String(count), { mode: 0o600 });
-  return count;
-}
-
-function ownIdentity(): ProcessIdentity {
-  return identify(process.pid) ?? { pid: process.pid, startTime: '' };
-}
-
-/** The runtime, which started this process, writes the same record; whoever is first, a running node always has one. */
-function writeRecord(spec: HostSpec, identity: ProcessIdentity): void {
-  const record: HostRecord = { ...identity, controlSocket: spec.controlSocket };
-  writeFileAtomicSync(spec.pidFile, JSON.stringify(record));
-}
-
-function removeRecord(spec: HostSpec, identity: ProcessIdentity): void {
   try {
-    const record = JSON.parse(readFileSync(spec.pidFile, 'utf8')) as HostRecord;
-    if (record.pid === identity.pid) rmSync(spec.pidFile, { force: true });
+    // In place, which needs no space; the number never gets shorter.
+    writeFileSync(file, String(count), { mode: 0o600, flag: count === 1 ? 'w' : 'r+' });
+    return count;
   } catch {
-    // The folder was removed.
+    // On a full disk, a number that no other start has will do.
+    return Date.now();
   }
 }
 
-async function listen(spec: HostSpec, control: ControlServer): Promise<void> {
-  rmSync(spec.controlSocket, { force: true });
-  await control.listenPath(spec.controlSocket);
-  chmodSync(spec.controlSocket, 0o600);
+export function ownIdentity(): ProcessIdentity {
+  return identify(process.pid) ?? { pid: process.pid, startTime: '' };
+}
+
+/**
+ * Writes the pid file and opens the control socket. After a crash the node runs even without them: a full disk may have
+ * been the cause.
+ */
+async function announce({ spec, record, log }: Running, control: ControlServer): Promise<void> {
+  for (const step of [() => writeHostRecord(spec.pidFile, record), () => openSocket(control, spec.controlSocket)])
+    try {
+      await step();
+    } catch (error) {
+      if (!record.crash) throw error;
+      log.error('commands may not reach this node', { error: messageOf(error) });
+    }
+}
+
+function removeRecord({ pidFile }: HostSpec, { pid }: ProcessIdentity): void {
+  if (readHostRecord(pidFile)?.pid === pid) rmSync(pidFile, { force: true });
 }
 
 function refresh(paths: readonly string[]): void {

@@ -1,44 +1,97 @@
-import type { HostSpec } from '../../protocols/control.ts';
+import type { Crash, HostSpec } from '../../protocols/control.ts';
+import { readHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
 import type { Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
+import { createLogger } from '../../support/logger.ts';
 import type { LoadComponent } from './components.ts';
-import { type Host, runHost } from './host.ts';
+import { nextCrash, restartDelay } from './crashes.ts';
+import { type Host, ownIdentity, runHost } from './host.ts';
+import { type Handover, isConfirmed, reserveDescriptors, startSuccessor, takeHandover } from './successor.ts';
 
 /** EX_SOFTWARE of sysexits.h, for an unhandled error. */
 const internalError = 70;
 
+/** The state of this process. */
+interface Serving {
+  readonly spec: HostSpec;
+  /** Only if the node's last host crashed. */
+  readonly handover: Handover | undefined;
+  readonly freeDescriptors: () => void;
+  host: Host | undefined;
+  /** Whether it was asked to stop. */
+  ending: boolean;
+}
+
 /**
  * Makes this process a node's host. SIGTERM and SIGINT stop it in order with exit code 0, a second one at once. An
- * unhandled error is logged and ends it with code 70. SIGHUP is ignored, since the host is independent of its terminal.
+ * unhandled error is logged and ends it with code 70, and another host takes over. SIGHUP opens the control socket again
+ * if it was removed.
  */
 export async function serve(spec: HostSpec, load: LoadComponent, clock: Clock): Promise<void> {
   process.title = `devcluster: ${spec.cluster} ${spec.node}`;
-  let host: Host | undefined;
-  const fail = (what: string) => (error: unknown) => {
-    const text = error instanceof Error ? (error.stack ?? error.message) : messageOf(error);
-    try {
-      if (host) host.log.error(`${what}: ${text}`);
-      else process.stderr.write(`${new Date().toISOString()} ERROR host: ${what}: ${text}\n`);
-      host?.flush();
-    } finally {
-      process.exit(internalError);
-    }
-  };
-  process.on('uncaughtException', fail('unhandled error'));
-  process.on('unhandledRejection', fail('unhandled rejection'));
-  process.on('SIGHUP', () => {});
-  let ending = false;
-  const end = (signal: NodeJS.Signals) => {
-    if (ending) process.exit(0);
-    ending = true;
-    host?.log.info('stopping', { signal });
-    void Promise.resolve(host?.stop()).then(() => process.exit(0), fail('stopping failed'));
-  };
-  process.on('SIGTERM', end);
-  process.on('SIGINT', end);
+  const handover = spec.alone ? leftInContainer(spec) : takeHandover();
+  const serving: Serving = { spec, handover, freeDescriptors: reserveDescriptors(), host: undefined, ending: false };
+  process.on('uncaughtException', (error) => fail(serving, 'unhandled error', error));
+  process.on('unhandledRejection', (error) => fail(serving, 'unhandled rejection', error));
+  process.on('SIGHUP', () => void serving.host?.reopenControl());
+  process.on('SIGTERM', (signal) => end(serving, signal));
+  process.on('SIGINT', (signal) => end(serving, signal));
   try {
-    host = await runHost(spec, load, clock);
+    if (handover && !spec.alone) {
+      if (!(await isConfirmed())) process.exit(0);
+      await new Promise<void>((resolve) => void clock.after(restartDelay(handover.crash) ?? 0, resolve));
+    }
+    serving.host = await runHost(spec, load, clock, handover);
   } catch (error) {
-    fail('the node could not be started')(error);
+    fail(serving, 'the node could not be started', error);
+  }
+}
+
+/** A container ends with its host, and Docker restarts it with the same files. */
+function leftInContainer({ pidFile }: HostSpec): Handover | undefined {
+  const record = readHostRecord(pidFile);
+  return record?.end === 'crashed' && record.crash ? { crash: record.crash, state: undefined } : undefined;
+}
+
+function end(serving: Serving, signal: NodeJS.Signals): void {
+  if (serving.ending) process.exit(0);
+  serving.ending = true;
+  serving.host?.log.info('stopping', { signal });
+  void Promise.resolve(serving.host?.stop()).then(
+    () => process.exit(0),
+    (error: unknown) => fail(serving, 'stopping failed', error),
+  );
+}
+
+/** Synchronous: nothing else may run after an unhandled error. */
+function fail(serving: Serving, what: string, error: unknown): never {
+  const { spec, host, handover } = serving;
+  const log = host?.log ?? createLogger((line) => process.stderr.write(line), 'host');
+  try {
+    serving.freeDescriptors();
+    log.error(`${what}: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`);
+    host?.flush();
+    const crash = nextCrash(handover?.crash, messageOf(error), performance.now(), new Date());
+    const refusal = spec.alone ? undefined : restart(serving, crash);
+    if (!spec.alone) log.warn(refusal === undefined ? 'restarting the node' : `not restarting the node: ${refusal}`);
+    host?.flush();
+    if (spec.alone || refusal !== undefined)
+      writeHostRecord(spec.pidFile, { ...ownIdentity(), controlSocket: spec.controlSocket, crash, end: 'crashed' });
+  } finally {
+    process.exit(internalError);
+  }
+}
+
+/** @returns why the node isn't restarted; undefined if it is */
+function restart({ spec, host, handover, ending }: Serving, crash: Crash): string | undefined {
+  if (ending) return 'it was asked to stop';
+  // The command that starts a node reports that, and another attempt would fail in the same way.
+  if (!host && !handover) return 'it has never run';
+  if (restartDelay(crash) === undefined) return `it has crashed ${crash.count} times in a row`;
+  try {
+    startSuccessor(spec, { crash, state: host?.state() ?? handover?.state });
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
   }
 }

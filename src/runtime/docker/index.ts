@@ -16,6 +16,7 @@ import { advanceClock, controlService } from './control.ts';
 import { openEngine } from './engine/engine.ts';
 import { engineError } from './engine/errors.ts';
 import { execInContainer } from './exec.ts';
+import { inspectFailures } from './failures.ts';
 import { inspectUnits } from './inspect.ts';
 import { inspectContainer } from './inspected.ts';
 import { killNode, partitionNode, pauseNode, resumeNode, stopNode, stopUnit } from './lifecycle.ts';
@@ -78,6 +79,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     advance: (plan, node, ms) => engine.with((docker) => advanceClock(docker, plan, node, ms)),
     accessNotes: accessNotesOf,
     inspect: (plan, how) => engine.with((docker) => inspectUnits(docker, plan, how)),
+    inspectFailures: (plan) => engine.with((docker) => inspectFailures(docker, plan)),
     watch(plan, onEvent, signal) {
       const ready = engine.with((docker) => watchUnits(docker, plan, units.ending, onEvent, signal)).catch(() => {});
       units.watching.add(ready);

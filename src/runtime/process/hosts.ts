@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, existsSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createControlClient, type HostRecord, type HostSpec } from '../../protocols/control.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { writeFileAtomic, writeFileAtomicSync } from '../../support/files.ts';
+import { parseHostRecord, writeHostRecord } from '../../protocols/host-record.ts';
+import { DevclusterError, messageOf, systemCode, valueOr } from '../../support/errors.ts';
+import { writeFileAtomic } from '../../support/files.ts';
 import { withLock } from '../../support/lock.ts';
 import { identify, type ProcessIdentity, stateOf } from '../../support/process.ts';
 import type { NodePaths } from '../paths.ts';
@@ -54,42 +55,28 @@ export function hostState(paths: NodePaths): HostState {
   } catch {
     return { state: 'stopped' };
   }
-  const record = parseRecord(text);
+  const record = parseHostRecord(text);
   if (!record) return { state: 'failed' };
   const state = stateOf(record);
-  if (state === undefined) return { state: 'failed', record };
-  return { state: state === 'T' ? 'paused' : 'running', record };
+  if (state !== undefined) return { state: state === 'T' ? 'paused' : 'running', record };
+  // A host that crashes names the next one before it ends, which may have been after the file was read.
+  const isReplaced = valueOr(() => readFileSync(paths.pidFile, 'utf8'), undefined) !== text;
+  return isReplaced ? hostState(paths) : { state: 'failed', record };
 }
 
-/** Like `hostState`, but finds a host without a valid pid file by its control socket, and writes the file again. */
+/** Like `hostState`, but finds a host that isn't in the pid file by its control socket, and writes the file again. */
 export async function findHost(paths: NodePaths): Promise<HostState> {
   const state = hostState(paths);
-  if (state.record || !existsSync(paths.controlSocket)) return state;
+  const controlSocket = state.record?.controlSocket ?? paths.controlSocket;
+  if (state.state === 'running' || state.state === 'paused' || !existsSync(controlSocket)) return state;
   try {
-    const { pid, startTime, utc } = await createControlClient(paths.controlSocket, 1_000).status();
-    writeRecord(paths, { pid, startTime, utc, controlSocket: paths.controlSocket });
-    return hostState(paths);
+    const { pid, startTime, utc, program, crash } = await createControlClient(controlSocket, 1_000).status();
+    const record = { pid, startTime, utc, controlSocket, program, crash };
+    // The disk may be full.
+    valueOr(() => writeHostRecord(paths.pidFile, record), undefined);
+    return stateOf(record) === undefined ? state : { state: 'running', record };
   } catch {
     return state;
-  }
-}
-
-function writeRecord(paths: NodePaths, record: HostRecord): void {
-  writeFileAtomicSync(paths.pidFile, JSON.stringify(record));
-}
-
-/** A truncated file, or one of another program, isn't a record. */
-function parseRecord(text: string): HostRecord | undefined {
-  try {
-    const record = JSON.parse(text) as HostRecord;
-    const valid =
-      Number.isInteger(record.pid) &&
-      record.pid > 1 &&
-      typeof record.startTime === 'string' &&
-      typeof record.controlSocket === 'string';
-    return valid ? record : undefined;
-  } catch {
-    return undefined;
   }
 }
 
@@ -127,9 +114,11 @@ export async function startHost(
     }
     const identity = await launch(paths, spec, program, onExit);
     try {
-      writeRecord(paths, { ...identity, controlSocket: spec.controlSocket });
+      const record: HostRecord = { ...identity, controlSocket: spec.controlSocket, starting: true };
+      writeFileSync(paths.pidFile, JSON.stringify(record), { mode: 0o600, flag: 'wx' });
     } catch (error) {
-      throw fileError(error, paths.pidFile);
+      // The host has written its own record already.
+      if (systemCode(error) !== 'EEXIST') throw fileError(error, paths.pidFile);
     }
   });
 }

@@ -7,6 +7,7 @@ import type { Runtime, SiteRequest } from '../types.ts';
 import { accessNotesOf } from './access.ts';
 import { execOnNode } from './exec.ts';
 import { createExits } from './exits.ts';
+import { inspectFailures } from './failures.ts';
 import { findHost } from './hosts.ts';
 import { inspectUnits } from './inspect.ts';
 import {
@@ -70,6 +71,7 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
     stopService: (plan, node, component) => controlService(pathsOf(plan, node), plan, node, component, 'stop'),
     advance: (plan, node, ms) => advanceClock(pathsOf(plan, node), plan, node, ms),
     inspect: (plan) => inspectUnits(clusterOf(plan), plan),
+    inspectFailures: (plan) => inspectFailures(clusterOf(plan), plan),
     accessNotes: accessNotesOf,
     watch(plan, onEvent, signal) {
       for (const node of plan.nodes)

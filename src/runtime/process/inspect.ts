@@ -1,8 +1,11 @@
-import { compareProgram } from '../../migrations/node-programs.ts';
+import { existsSync, readFileSync } from 'node:fs';
+import { compareProgram, programOfUnitFile } from '../../migrations/node-programs.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { createControlClient, type HostRecord } from '../../protocols/control.ts';
-import type { ClusterPaths } from '../paths.ts';
+import { valueOr } from '../../support/errors.ts';
+import type { ClusterPaths, NodePaths } from '../paths.ts';
 import type { UnitStatus } from '../types.ts';
+import { ensureSocket } from './control.ts';
 import { findHost } from './hosts.ts';
 import { readPartitions } from './partitions.ts';
 
@@ -14,18 +17,30 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
   return Promise.all(
     plan.nodes.flatMap((node) =>
       node.units.map(async (unit): Promise<UnitStatus> => {
-        const { state, record } = await findHost(cluster.node(node.name));
+        const own = cluster.node(node.name);
+        const { state, record } = await findHost(own);
+        const isAlive = state === 'running' || state === 'paused';
+        const defects = isAlive && !record.starting ? await defectsOf(own, record) : {};
         return {
           id: unit.id,
           node: node.name,
           state,
           ...(record && state !== 'failed' ? { pid: record.pid } : {}),
           ...(state === 'running' ? await askHost(record) : { stoppedServices: [] }),
+          ...defects,
           partitioned: partitioned.has(node.name),
         };
       }),
     ),
   );
+}
+
+/** What a host has lost. Without its socket, only its unit file shows whether it can work with hosts of this version. */
+async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
+  if (await ensureSocket(record))
+    return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
+  const other = valueOr(() => programOfUnitFile(JSON.parse(readFileSync(own.unitFile, 'utf8'))), undefined);
+  return { defect: 'no-control-socket', other };
 }
 
 /** If a host doesn't answer, none of its services is known to have stopped. */

@@ -4,12 +4,14 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import { ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { writeHostRecord } from '../../protocols/host-record.ts';
 import { noteStop } from '../../protocols/mesos/task-processes.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/process.ts';
 import type { TaggedProcess } from '../../support/process-tree.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
 import { fileError } from '../places/file-error.ts';
+import { ensureSocket, requestHost, runningHost, socketMissing } from './control.ts';
 import { findHost, hostState } from './hosts.ts';
 import { destinationsCut, readPartitions, writePartitions } from './partitions.ts';
 import { awaitEnd, findNodeProcesses, findTasks, killAll, signalAll } from './processes.ts';
@@ -19,62 +21,70 @@ const stopTimeoutMs = 10_000;
 /** Many timers may become due on the way. */
 const advanceTimeoutMs = 60_000;
 
-/** @throws DevclusterError conflict when the node isn't running */
-async function runningHost(own: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<HostRecord> {
-  const { state, record } = await findHost(own);
-  if (state === 'running' && record) return record;
-  throw new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${node.name} of '${plan.name}' is ${state}`, {
-    hint:
-      state === 'paused'
-        ? `Run 'devcluster node resume ${node.name}' first.`
-        : `Run 'devcluster start ${node.name}' first.`,
-  });
-}
+const namesOf = (plan: ClusterPlan, node: NodePlan) => ({ cluster: plan.name, node: node.name });
 
 /** @param taskGraceMs the time between SIGTERM and SIGKILL for tasks */
 export async function stopNode(own: NodePaths, taskGraceMs: number): Promise<void> {
-  const { state, record } = await findHost(own);
-  const alive = state === 'running' || state === 'paused' ? record : undefined;
-  if (alive && state === 'paused') await resumeHost(alive, own);
-  // The agent first: it would report the end of its tasks as failures.
-  if (alive)
-    await createControlClient(alive.controlSocket, stopTimeoutMs)
-      .act('mesos-agent', 'stop')
-      .catch(() => {});
+  // The agent first, or else its whole host: it would report the end of its tasks as failures.
+  if (!(await stopAgent(own))) await endHost(own);
   await noteStop(join(own.dataDir, 'mesos-agent'));
   await endTasks([own.dataDir], taskGraceMs);
-  if (alive) await endProcess(alive);
+  await endHost(own);
   await killAll(() => findNodeProcesses(own));
   await rm(own.pidFile, { force: true });
 }
 
-/** Ends a node's host, but not its tasks: the agent of the next host finds them. */
-export async function endHost(own: NodePaths): Promise<void> {
+/** @returns whether the node's host has confirmed that no agent runs */
+async function stopAgent(own: NodePaths): Promise<boolean> {
   const { state, record } = await findHost(own);
-  if (!record || state === 'failed') return;
+  if (!record || state === 'failed') return false;
   if (state === 'paused') await resumeHost(record, own);
-  await endProcess(record);
+  if (!(await ensureSocket(record))) return false;
+  return createControlClient(record.controlSocket, stopTimeoutMs)
+    .act('mesos-agent', 'stop')
+    .then(
+      () => true,
+      (error: unknown) => error instanceof ControlError && error.status === 404,
+    );
 }
 
-async function endProcess(host: HostRecord): Promise<void> {
-  signalProcess(host, 'SIGTERM');
-  if ((await awaitEnd([host], stopTimeoutMs)).length === 0) return;
+/** Ends a node's host, but not its tasks: the agent of the next host finds them. */
+export async function endHost(own: NodePaths): Promise<void> {
+  await endEachHost(own, async (host, state) => {
+    if (state === 'paused') await resumeHost(host, own);
+    signalProcess(host, 'SIGTERM');
+    if ((await awaitEnd([host], stopTimeoutMs)).length > 0) await killHost(host);
+  });
+}
+
+/** Ends a node's host, and the next one if it has crashed at that moment. @returns the last that was running */
+async function endEachHost(
+  own: NodePaths,
+  end: (host: HostRecord, state: 'running' | 'paused') => Promise<void>,
+): Promise<HostRecord | undefined> {
+  for (let last: HostRecord | undefined; ; ) {
+    const { state, record } = await findHost(own);
+    if ((state !== 'running' && state !== 'paused') || record.pid === last?.pid) return last;
+    await end(record, state);
+    last = record;
+  }
+}
+
+async function killHost(host: HostRecord): Promise<void> {
   signalProcess(host, 'SIGKILL');
   await awaitEnd([host], stopTimeoutMs);
 }
 
 export async function killNode(own: NodePaths): Promise<void> {
-  const { record } = await findHost(own);
-  if (record) {
-    signalProcess(record, 'SIGKILL');
-    await awaitEnd([record], stopTimeoutMs);
-  }
+  const killed = await endEachHost(own, killHost);
   await killAll(() => findNodeProcesses(own));
+  // Only `status` needs this, so a full disk is no error.
+  if (killed) valueOr(() => writeHostRecord(own.pidFile, { ...killed, end: 'killed' }), undefined);
 }
 
 export async function pauseNode(own: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const before = hostState(own);
-  const host = before.state === 'paused' ? before.record : await runningHost(own, plan, node);
+  const host = before.state === 'paused' ? before.record : await runningHost(own, namesOf(plan, node));
   signalProcess(host, 'SIGSTOP');
   // The host is paused and starts no more tasks; the second round finds processes that were forked during the first.
   for (let round = 0; round < 2; round++) signalAll(await findNodeProcesses(own, host), 'SIGSTOP');
@@ -83,7 +93,7 @@ export async function pauseNode(own: NodePaths, plan: ClusterPlan, node: NodePla
 export async function resumeNode(own: NodePaths, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const { state, record } = hostState(own);
   if (record && state === 'paused') await resumeHost(record, own);
-  else await runningHost(own, plan, node);
+  else await runningHost(own, namesOf(plan, node));
 }
 
 /** Resumes tasks first, so that the host's health checks find them answering. */
@@ -109,6 +119,7 @@ export async function partitionNode(
   cut: boolean,
 ): Promise<void> {
   if (cut) refuseToCutPrograms(node);
+  await Promise.all(plan.nodes.map(({ name }) => requireSocket(cluster.node(name), name)));
   const partitioned = new Set(await readPartitions(cluster.partitionsFile));
   if (cut) partitioned.add(node.name);
   else partitioned.delete(node.name);
@@ -120,11 +131,22 @@ export async function partitionNode(
       const { state, record } = await findHost(cluster.node(each.name));
       // A stopped host reads the list at its start; a paused one gets this request when it resumes.
       if (state !== 'running' && state !== 'paused') return;
-      const updated = createControlClient(record.controlSocket).cut(destinationsCut(plan, each, partitioned));
-      if (state === 'running') await updated;
-      else void updated.catch(() => {});
+      const destinations = destinationsCut(plan, each, partitioned);
+      if (state === 'running')
+        await requestHost(cluster.node(each.name), namesOf(plan, each), (host) => host.cut(destinations));
+      else
+        void createControlClient(record.controlSocket)
+          .cut(destinations)
+          .catch(() => {});
     }),
   );
+}
+
+/** Checked before a change that all hosts have to make. @throws DevclusterError missing */
+async function requireSocket(own: NodePaths, node: string): Promise<void> {
+  const { state, record } = await findHost(own);
+  if ((state !== 'running' && state !== 'paused') || record.starting) return;
+  if (!(await ensureSocket(record))) throw socketMissing(node, record);
 }
 
 /** Embedded servers can refuse connections themselves; real programs can't. */
@@ -147,18 +169,19 @@ export async function controlService(
   component: Component,
   action: 'start' | 'stop',
 ): Promise<void> {
-  const { controlSocket } = await runningHost(own, plan, node);
-  try {
-    await createControlClient(controlSocket).act(component, action);
-  } catch (error) {
-    if (error instanceof ControlError && error.status === 404)
-      throw new DevclusterError('notFound', 'NO_SUCH_SERVICE', `${node.name} has no service '${component}'`);
-    throw error;
-  }
+  await requestHost(own, namesOf(plan, node), (host) =>
+    host.act(component, action).catch((error: unknown) => {
+      if (error instanceof ControlError && error.status === 404)
+        throw new DevclusterError('notFound', 'NO_SUCH_SERVICE', `${node.name} has no service '${component}'`);
+      throw error;
+    }),
+  );
 }
 
 /** Advances the clock of a node's apps. */
 export async function advanceClock(own: NodePaths, plan: ClusterPlan, node: NodePlan, ms: number): Promise<void> {
-  const { controlSocket } = await runningHost(own, plan, node);
-  await createControlClient(controlSocket, advanceTimeoutMs).advance(ms);
+  await requestHost(own, namesOf(plan, node), (host) => host.advance(ms), {
+    timeoutMs: advanceTimeoutMs,
+    idempotent: false,
+  });
 }

@@ -42,6 +42,8 @@ export async function watchUnit(
     // A killed process still exists for a moment after its sockets are closed.
     if (await endsSoon(record, connected ? 50 : 0)) {
       ended.add(keyOf(record));
+      // After a crash the node goes on with another host.
+      if (hostState(paths).state === 'running') continue;
       onEvent({ type: 'unit-exited', unit, reason: await reasonOf(record, paths, exits) });
     } else {
       await change(paths.folder, exits, idleMs, signal);

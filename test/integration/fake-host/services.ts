@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StartService } from '../../../src/embedded/service.ts';
 import { createHttpServer, HttpError } from '../../../src/support/http-server.ts';
@@ -38,8 +38,10 @@ export const startFake: StartService = async ({ argv, env, log, network, random 
       {
         method: 'POST',
         path: /^\/throw$/,
-        handler: () => {
+        handler: async (request) => {
+          const withoutFiles = (await request.body()).toString() === 'EMFILE';
           setImmediate(() => {
+            while (withoutFiles) openSync('/dev/null', 'r');
             throw new Error('nobody handles this');
           });
           return { status: 202 };

@@ -1,0 +1,39 @@
+import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { messageOf } from '../../support/errors.ts';
+import type { HttpServer } from '../../support/http-server.ts';
+import type { Logger } from '../../support/logger.ts';
+
+/** Creates the socket's folder. @throws if it belongs to somebody else, as it may in /tmp */
+function makeSocketFolder(socket: string): void {
+  const folder = dirname(socket);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  if (lstatSync(folder).uid !== process.getuid?.()) throw new Error(`${folder} belongs to another user`);
+  // In a container, Docker may have created the folder with other permissions, as a parent of a mount.
+  chmodSync(folder, 0o700);
+}
+
+export async function openSocket(server: HttpServer, socket: string): Promise<void> {
+  makeSocketFolder(socket);
+  rmSync(socket, { force: true });
+  await server.listenPath(socket);
+  chmodSync(socket, 0o600);
+}
+
+/** @returns a function that opens the socket again if it was removed, and logs a failure */
+export function socketReopener(server: HttpServer, socket: string, log: Logger): () => Promise<void> {
+  const reopen = async () => {
+    if (existsSync(socket)) return;
+    // First, since closing removes whatever has the path.
+    await server.close();
+    await openSocket(server, socket);
+    log.warn('the control socket was removed, and is open again');
+  };
+  let last = Promise.resolve();
+  return () => {
+    last = last
+      .then(reopen)
+      .catch((error) => log.error("the control socket can't be opened", { error: messageOf(error) }));
+    return last;
+  };
+}

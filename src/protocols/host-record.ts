@@ -1,0 +1,47 @@
+import { closeSync, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { valueOr } from '../support/errors.ts';
+import { writeFileAtomicSync } from '../support/files.ts';
+import type { HostRecord } from './control.ts';
+
+/** Reads a pid file; undefined if it is missing or no record. */
+export function readHostRecord(pidFile: string): HostRecord | undefined {
+  return valueOr(() => parseHostRecord(readFileSync(pidFile, 'utf8')), undefined);
+}
+
+/** A truncated file, or one of another program, isn't a record. */
+export function parseHostRecord(text: string): HostRecord | undefined {
+  const record = valueOr(() => JSON.parse(text) as HostRecord | null, null);
+  const valid =
+    record !== null &&
+    Number.isInteger(record.pid) &&
+    record.pid > 1 &&
+    typeof record.startTime === 'string' &&
+    typeof record.controlSocket === 'string';
+  return valid ? record : undefined;
+}
+
+/**
+ * Replaces a pid file. A full disk has no room for a new file, so then the old one is overwritten: a record fits into
+ * the block that it has.
+ * @throws the system's error if neither is possible
+ */
+export function writeHostRecord(pidFile: string, record: HostRecord): void {
+  const text = JSON.stringify(record);
+  try {
+    writeFileAtomicSync(pidFile, text);
+  } catch (error) {
+    if (!valueOr(() => overwrite(pidFile, text), false)) throw error;
+  }
+}
+
+/** Pads the text with spaces instead of truncating the file, which would free its block for others. */
+function overwrite(path: string, text: string): boolean {
+  const file = openSync(path, 'r+');
+  try {
+    const bytes = Buffer.alloc(Math.max(fstatSync(file).size, Buffer.byteLength(text)), ' ');
+    bytes.write(text);
+    return writeSync(file, bytes, 0, bytes.length, 0) === bytes.length;
+  } finally {
+    closeSync(file);
+  }
+}

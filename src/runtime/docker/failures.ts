@@ -1,0 +1,52 @@
+import type Docker from 'dockerode';
+import type { ClusterPlan, UnitPlan } from '../../plan/types.ts';
+import { parseHostRecord } from '../../protocols/host-record.ts';
+import { errorInLog } from '../host-log.ts';
+import type { UnitFailure } from '../types.ts';
+import { containerName, inContainer, isHost } from './containers.ts';
+import { firstFile } from './engine/archive.ts';
+import { unlessStatus } from './engine/errors.ts';
+import { createLineReader } from './engine/log-stream.ts';
+
+/** 128 and the number of SIGKILL. */
+const killedCode = 137;
+/** Those of a program that was asked to end. */
+const stoppedCodes = [0, 143];
+/** V8 prints a stack trace after a fatal error. */
+const readLines = 60;
+
+/** Why containers have ended, by the engine and by what their hosts have left in them. */
+export async function inspectFailures(docker: Docker, plan: ClusterPlan): Promise<UnitFailure[]> {
+  const units = plan.nodes.flatMap((node) => node.units);
+  const found = await Promise.all(units.map((unit) => failureOf(docker.getContainer(containerName(plan, unit)), unit)));
+  return found.flatMap((failure) => failure ?? []);
+}
+
+async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<UnitFailure | undefined> {
+  const found = await unlessStatus(container.inspect(), 404);
+  if (!found) return { unit: unit.id, restart: 'none', cause: 'removed' };
+  const { State, RestartCount, HostConfig } = found;
+  const restart = State.Restarting ? 'pending' : State.Running ? 'done' : 'none';
+  // Real programs exit as a matter of course, as when they lose leadership. A start on request resets the count.
+  if (restart === 'done' ? !isHost(unit) || !RestartCount : stoppedCodes.includes(State.ExitCode)) return undefined;
+  const known = { unit: unit.id, restart } as const;
+  // Only devcluster takes the restart policy from a host's container.
+  if (State.ExitCode === killedCode && HostConfig.RestartPolicy?.Name === 'no' && isHost(unit) && restart === 'none')
+    return { ...known, cause: 'killed' };
+  const crash = isHost(unit) ? await crashOf(container, restart === 'done') : undefined;
+  if (crash) return { ...known, cause: 'internal-error', ...crash };
+  if (restart === 'done') return { ...known, cause: 'unknown' };
+  const isOutOfMemory = State.OOMKilled && State.ExitCode === killedCode;
+  return { ...known, cause: isOutOfMemory ? 'out-of-memory' : 'unknown', exitCode: State.ExitCode };
+}
+
+async function crashOf(container: Docker.Container, isRunning: boolean) {
+  const file = await container
+    .getArchive({ path: inContainer.pidFile })
+    .then(firstFile)
+    .catch(() => undefined);
+  const record = file && parseHostRecord(file.toString('utf8'));
+  if (isRunning || record?.end === 'crashed') return record?.crash;
+  const log = await container.logs({ stdout: true, stderr: true, timestamps: true, tail: readLines });
+  return errorInLog(createLineReader()(log).map(({ text }) => text.replace(/^[a-z-]+ \| /, '')));
+}

@@ -1,0 +1,83 @@
+import { existsSync } from 'node:fs';
+import { type ControlClient, ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { DevclusterError, systemCode } from '../../support/errors.ts';
+import { signalProcess, stateOf } from '../../support/process.ts';
+import { sleep } from '../../support/retry.ts';
+import type { NodePaths } from '../paths.ts';
+import { findHost } from './hosts.ts';
+
+/** How long a host may take to open its control socket again. */
+const reopenMs = 2_000;
+/** How long a request waits for a host that is starting, as it does after a crash. */
+const startMs = 15_000;
+const pollMs = 20;
+const notSent = ['ENOENT', 'ECONNREFUSED'];
+const interrupted = ['ECONNRESET', 'EPIPE'];
+
+/**
+ * Whether a running host has its control socket. If that was removed, as by a cleaner of temporary files, the host is
+ * asked to open it again; paused ones and those of earlier versions can't.
+ */
+export async function ensureSocket(record: HostRecord): Promise<boolean> {
+  if (existsSync(record.controlSocket)) return true;
+  if (!record.program || stateOf(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
+  for (const deadline = performance.now() + reopenMs; performance.now() < deadline; ) {
+    await sleep(pollMs);
+    if (existsSync(record.controlSocket)) return true;
+  }
+  return false;
+}
+
+/**
+ * Sends a request to a node's host; to the next one, if it crashes meanwhile.
+ * @throws DevclusterError conflict: it isn't running; missing: it has no socket; unexpected: it doesn't answer or refuses
+ */
+export async function requestHost<T>(
+  own: NodePaths,
+  names: { cluster: string; node: string },
+  request: (client: ControlClient) => Promise<T>,
+  { timeoutMs, idempotent = true }: { timeoutMs?: number; idempotent?: boolean } = {},
+): Promise<T> {
+  for (const deadline = performance.now() + startMs; ; await sleep(pollMs)) {
+    const record = await runningHost(own, names);
+    const isLate = performance.now() >= deadline;
+    if (record.starting && !isLate) continue;
+    if (!record.starting && !(await ensureSocket(record))) throw socketMissing(names.node, record);
+    try {
+      return await request(createControlClient(record.controlSocket, timeoutMs));
+    } catch (error) {
+      if (!(error instanceof ControlError)) throw error;
+      const code = systemCode(error.cause) ?? '';
+      const canRetry = notSent.includes(code) || (idempotent && interrupted.includes(code));
+      if (isLate || !canRetry) throw controlFailed(names.node, error);
+    }
+  }
+}
+
+/** @throws DevclusterError conflict when the node isn't running */
+export async function runningHost(
+  own: NodePaths,
+  { cluster, node }: { cluster: string; node: string },
+): Promise<HostRecord> {
+  const { state, record } = await findHost(own);
+  if (state === 'running' && record) return record;
+  throw new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${node} of '${cluster}' is ${state}`, {
+    hint: state === 'paused' ? `Run 'devcluster node resume ${node}' first.` : `Run 'devcluster start ${node}' first.`,
+  });
+}
+
+export function socketMissing(node: string, { controlSocket }: HostRecord): DevclusterError {
+  return new DevclusterError(
+    'missing',
+    'CONTROL_SOCKET_MISSING',
+    `${node} can't be controlled: its control socket ${controlSocket} is gone`,
+    { hint: 'Run `devcluster up`, which repairs it and keeps tasks and data. Then run this command again.' },
+  );
+}
+
+function controlFailed(node: string, cause: ControlError): DevclusterError {
+  return new DevclusterError('unexpected', 'CONTROL_FAILED', `A request to ${node} failed: ${cause.message}`, {
+    hint: `See \`devcluster logs ${node}\`. \`devcluster restart ${node}\` restarts the node and its tasks, and keeps its data.`,
+    cause,
+  });
+}

@@ -1,0 +1,143 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cp, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { StatusDocument } from '../../src/cluster/status.ts';
+import type { HostRecord } from '../../src/protocols/control.ts';
+import { httpCall, httpJson } from '../../src/support/http-client.ts';
+import { until } from '../support/eventually.ts';
+import { skipped } from '../support/skipped.ts';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+
+let folder: string;
+/** A copy of the package, whose hosts have an unhandled error on SIGUSR2. */
+let installed: string;
+const ownBin = () => join(installed, 'bin', 'devcluster.js');
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'recovery-'));
+  installed = join(folder, 'installed');
+  for (const part of ['bin', 'dist', 'templates', 'package.json'])
+    await cp(join(bin, '../..', part), join(installed, part), { recursive: true });
+  const fault = `\nprocess.on('SIGUSR2', () => { throw new Error('a bug'); });\n`;
+  await writeFile(join(installed, 'dist', 'node-host.cjs'), fault, { flag: 'a' });
+});
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+const statusOf = async (place: Workplace) => JSON.parse((await place.run('status', '--json')).stdout) as StatusDocument;
+const pidOf = ({ nodes }: StatusDocument, index: number) => nodes[index]!.services[0]!.pid!;
+
+const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['-m', 'true']).status === 0;
+const noMounts = skipped(canMount, 'a crash on a full disk', 'needs root and mount namespaces');
+
+it.skipIf(noMounts)('a node that crashes on a full disk comes back, and is found by commands', async () => {
+  const disk = join(folder, 'disk');
+  await mkdir(disk);
+  const mount = 'mount -t tmpfs -o size=16m,nr_inodes=300 none "$0" && echo && exec cat';
+  const holder = spawn('unshare', ['-m', 'sh', '-c', mount, disk]);
+  onTestFinished(() => void holder.kill());
+  await once(holder.stdout, 'data');
+  const prefix = ['nsenter', '-m', '-t', String(holder.pid)];
+  const place = await createWorkplace({ bin: ownBin, prefix, env: { XDG_STATE_HOME: disk } });
+  try {
+    const before = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+    const full = `/proc/${holder.pid}/root${disk}/full`;
+    await mkdir(full);
+    spawnSync('sh', ['-c', 'cat /dev/zero > zeros; i=0; while true > $i; do i=$((i+1)); done'], { cwd: full });
+    process.kill(pidOf(before, 0), 'SIGUSR2');
+    const { nodes } = await until(
+      () => statusOf(place),
+      ({ nodes }) => nodes[0]?.failure !== undefined,
+    );
+    expect(nodes[0]).toMatchObject({ state: 'running', failure: { restart: 'done', error: 'a bug' } });
+    await rm(full, { recursive: true });
+    await until(
+      () => statusOf(place),
+      ({ state }) => state === 'running',
+    );
+  } finally {
+    await place.close();
+  }
+});
+
+describe('a cluster with the samples', () => {
+  let place: Workplace;
+  beforeAll(async () => {
+    place = await createWorkplace({ bin: ownBin });
+    await place.json('up');
+  });
+  afterAll(() => place.close());
+
+  const ask = async <T>(path: string) =>
+    (await httpJson<T>(`${(await statusOf(place)).endpoints?.marathon}${path}`)).json!;
+  const tasks = async () => (await ask<{ tasks: { id: string }[] }>('/v2/tasks')).tasks.map(({ id }) => id).sort();
+  const pidFile = (node: string) => join(place.stateHome, 'devcluster', place.cluster, 'nodes', node, 'pid');
+  const recordOf = async (node: string) => JSON.parse(await readFile(pidFile(node), 'utf8')) as HostRecord;
+  const nodes = ['node-1', 'node-2', 'node-3'];
+
+  it('shows why a node has ended', async () => {
+    process.kill((await recordOf('node-2')).pid, 'SIGUSR2');
+    const back = await until(
+      () => statusOf(place),
+      ({ state, nodes }) => state === 'running' && nodes[1]?.failure !== undefined,
+    );
+    expect((await place.run('status')).stdout).toMatch(
+      /! node-2: it crashed at \S+ and was restarted: a bug\n {2}See `\S+ logs node-2`\./,
+    );
+    expect(await place.takeUncaught()).toEqual([expect.stringContaining('unhandled error: Error: a bug')]);
+
+    process.kill(pidOf(back, 1), 'SIGKILL');
+    const down = await until(
+      () => statusOf(place),
+      ({ nodes }) => nodes[1]?.state === 'failed',
+    );
+    expect(down.nodes[1]?.failure).toMatchObject({ cause: 'unknown', restart: 'none' });
+    const started = await place.json<StatusDocument>('start', 'node-2');
+    expect(started.nodes[1]).not.toHaveProperty('failure');
+  });
+
+  it('opens control sockets again that were removed', async () => {
+    const before = await Promise.all(nodes.map(recordOf));
+    for (const { controlSocket } of before) await rm(controlSocket);
+    await place.json('restart', 'node-1/marathon');
+    expect(await Promise.all(nodes.map(recordOf))).toEqual(before);
+  });
+
+  it("is repaired by `up` if its hosts can't open them again, like those of earlier versions", async () => {
+    const before = await tasks();
+    for (const node of nodes.slice(0, 2)) {
+      const { program: _, ...record } = await recordOf(node);
+      await writeFile(pidFile(node), JSON.stringify(record));
+      await rm(record.controlSocket);
+    }
+    for (const command of ['restart node-1/marathon', 'node partition node-3']) {
+      const { error } = JSON.parse((await place.run(...command.split(' '), '--json')).stdout);
+      expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
+    }
+    expect((await place.run('status')).stdout).toContain('node-1: its control socket is gone');
+    await place.json('up');
+    await place.json('restart', 'node-1/marathon');
+    expect(await tasks()).toEqual(before);
+  });
+
+  it('is repaired by `up` after the installation was moved', async () => {
+    await rename(installed, `${installed}-moved`);
+    installed = `${installed}-moved`;
+    const before = await statusOf(place);
+    expect(before.nodes[0]?.warning).toContain('was moved or removed; `devcluster up` repairs that');
+    const page = () => httpCall(`${before.endpoints?.console}/`);
+    expect((await page()).body.toString()).toContain('was moved or removed');
+
+    await place.json('up');
+    expect((await page()).status).toBe(200);
+    const { apps } = await ask<{ apps: { args?: string[]; instances: number; tasksHealthy: number }[] }>('/v2/apps');
+    const programs = apps.filter(({ args }) => args?.length);
+    expect(programs).toHaveLength(4);
+    for (const { args, instances, tasksHealthy } of programs) {
+      expect(args?.[1]).toContain(installed);
+      expect(tasksHealthy).toBe(instances);
+    }
+  });
+});
