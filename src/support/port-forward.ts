@@ -144,13 +144,18 @@ async function openUdp({ at, to }: PortForward, { clock }: ForwardOptions): Prom
   };
 
   server.on('message', (data, from) => {
+    // Answering a datagram from port 0 would throw.
+    if (from.port === 0) return;
     const peer = peerOf(from);
     peer.touch();
     const { address, port } = to();
     peer.socket.send(data, port, address, () => {});
   });
   server.bind(at.port, at.address);
-  await once(server, 'listening');
+  await once(server, 'listening').catch((error: unknown) => {
+    server.close();
+    throw error;
+  });
   server.on('error', () => {});
   return () => {
     for (const peer of [...peers.values()]) peer.forget();
