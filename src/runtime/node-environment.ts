@@ -3,6 +3,7 @@ import { definitions } from '../components/index.ts';
 import { componentsIn, servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
 import { portTable } from '../protocols/components.ts';
+import { pastProxy } from './past-proxy.ts';
 
 /** Variables for commands on a node: the addresses of the node's own services, as seen by the nodes. */
 export function nodeEnvironment(plan: ClusterPlan, node: NodePlan): Record<string, string> {
@@ -15,7 +16,10 @@ export function nodeEnvironment(plan: ClusterPlan, node: NodePlan): Record<strin
     }),
   );
   const others = componentsIn(plan).map((component) => definitions[component].variables?.(zookeeper));
+  const addresses = plan.nodes.map(({ site }) => site.address);
   return {
+    // Outside of Docker a command inherits this process's variables, and with them its proxy.
+    ...(plan.runtime === 'process' ? pastProxy(process.env, { ...plan, addresses }) : {}),
     DEVCLUSTER_NAME: plan.name,
     DEVCLUSTER_NODE: node.name,
     DEVCLUSTER_NODE_ADDRESS: address,

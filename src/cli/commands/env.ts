@@ -1,7 +1,8 @@
 import { catalogVariables } from '../../apps/catalog/installed.ts';
-import { clusterEnvironment, pastProxy } from '../../cluster/environment.ts';
+import { clusterEnvironment } from '../../cluster/environment.ts';
 import { describe } from '../../cluster/status.ts';
 import { taskHost } from '../../plan/task-address.ts';
+import { pastProxy } from '../../runtime/past-proxy.ts';
 import { fishWord, shellWord } from '../../support/shell-word.ts';
 import { openCluster } from '../open-cluster.ts';
 import { type CommandContext, textOption } from '../spec.ts';

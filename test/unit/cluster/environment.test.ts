@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pastProxy } from '../../../src/cluster/environment.ts';
+import { pastProxy } from '../../../src/runtime/past-proxy.ts';
 
 const cluster = {
   addresses: ['127.9.0.1', '127.9.0.2'],
