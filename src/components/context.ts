@@ -156,7 +156,8 @@ export function namesForTasks({ runtime, config, place, control }: ComponentCont
   if (place.ports.dns !== 53) return toVariables({ hostsFile: posix.join(place.dataDir, 'mesos-dns', 'hosts') });
   // Only control nodes, which stay: nodes that come or go must not change this agent's settings.
   const others = control.map(({ address }) => address).filter((address) => address !== place.address);
-  return toVariables({ nameservers: [place.address, ...others] });
+  const fallbackHosts = posix.join(place.dataDir, 'mesos-dns', 'fallback-hosts');
+  return toVariables({ nameservers: [place.address, ...others], fallbackHosts });
 }
 
 /**

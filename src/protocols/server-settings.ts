@@ -19,6 +19,8 @@ export interface ServerSettings {
   /** How tasks that run as processes resolve the cluster's names: by nameservers on port 53, or else by a hosts file. */
   nameservers: readonly string[];
   hostsFile: string;
+  /** With nameservers: the hosts file to use while the machine has no resolv.conf. */
+  fallbackHosts: string;
   /** The cluster and node that an agent's tasks belong to; outside of a cluster, they run on the engine's own host. */
   cluster: string;
   node: string;
@@ -40,6 +42,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   published: ['DEVCLUSTER_PUBLISHED', JSON.parse],
   nameservers: ['DEVCLUSTER_NAMESERVERS', words],
   hostsFile: ['DEVCLUSTER_HOSTS_FILE', String],
+  fallbackHosts: ['DEVCLUSTER_FALLBACK_HOSTS', String],
   cluster: ['DEVCLUSTER_CLUSTER', String],
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],

@@ -14,7 +14,7 @@ import { fuzz } from './fuzz.ts';
 import { jsonOf } from './json.ts';
 
 const golden = (name: string) => readFileSync(new URL(`../fixtures/golden/mesos-dns/${name}`, import.meta.url), 'utf8');
-const config = parseConfig(golden('v1-config.json'), '/config.json', () => []);
+const config = parseConfig(golden('v1-config.json'), '/config.json');
 const sources = { masters: config.Masters, resolve: () => [], interfaces: () => ['172.31.77.11'] };
 const zone: Zone = {
   config,

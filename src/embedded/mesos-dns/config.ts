@@ -25,6 +25,7 @@ export const defaults = {
   SOARname: 'root.ns1.mesos.',
   Masters: [] as string[],
   ZoneResolvers: {} as Record<string, string[]>,
+  /** Empty: those of the system. */
   Resolvers: ['8.8.8.8'],
   IPSources: ['netinfo', 'mesos', 'host'] as IpSource[],
   Zk: '',
@@ -52,10 +53,9 @@ export const defaults = {
 /**
  * Parses a `config.json` like Go's decoder: keys in any case, unknown ones ignored.
  * @param file its path, for messages and `/v1/config`
- * @param localResolvers used if the list of resolvers is empty
  * @throws ConfigError that names all errors
  */
-export function parseConfig(text: string, file: string, localResolvers: () => string[]): MesosDnsConfig {
+export function parseConfig(text: string, file: string): MesosDnsConfig {
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -76,7 +76,6 @@ export function parseConfig(text: string, file: string, localResolvers: () => st
   config.Domain = config.Domain.toLowerCase();
   config.SOAMname = withDot(config.SOAMname);
   config.SOARname = withDot(config.SOARname.replaceAll('@', '.'));
-  if (config.ExternalOn && config.Resolvers.length === 0) config.Resolvers = localResolvers();
   config.ZoneResolvers = Object.fromEntries(
     Object.entries(config.ZoneResolvers).map(([zone, list]) => [zone.toLowerCase().replace(/\.$/, ''), list]),
   );
@@ -154,19 +153,13 @@ function validate(config: MesosDnsConfig): string[] {
   return mistakes;
 }
 
-/** Parses `8.8.8.8`, `8.8.8.8:53`, `::1` or `[::1]:53`; undefined for anything else. */
+/** Parses `8.8.8.8`, `8.8.8.8:53`, `::1`, `fe80::1%eth0` or `[::1]:53`; undefined for anything else. */
 export function parseResolver(text: string): { host: string; port: number } | undefined {
   const bracket = /^\[([0-9a-fA-F:.]+)\](?::(\d+))?$/.exec(text);
   if (bracket) return { host: bracket[1]!, port: Number(bracket[2] ?? 53) };
   const v4 = /^(\d+\.\d+\.\d+\.\d+)(?::(\d+))?$/.exec(text);
   if (v4) return { host: v4[1]!, port: Number(v4[2] ?? 53) };
-  return /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*$/.test(text) ? { host: text, port: 53 } : undefined;
-}
-
-/** The addresses in the `nameserver` lines of a resolv.conf, without this machine's own. */
-export function resolversOf(resolvConf: string, own: readonly string[]): string[] {
-  const addresses = [...resolvConf.matchAll(/^\s*nameserver\s+([0-9a-fA-F:.]+)\s*$/gm)].map((match) => match[1]!);
-  return [...new Set(addresses)].filter((address) => !own.includes(address));
+  return /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*(%[\w.-]+)?$/.test(text) ? { host: text, port: 53 } : undefined;
 }
 
 function isHostPort(text: string): boolean {

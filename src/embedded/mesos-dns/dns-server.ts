@@ -10,6 +10,7 @@ import { parseResolver } from './config.ts';
 import type { Forwarder, Resolver, Transport } from './forward.ts';
 import { encodeAnswer, encodeFailure, type Query, rcodes, readQuery, udpBytes } from './packet.ts';
 import { createStreamSplitter, frameMessage } from './stream.ts';
+import { resolversInUse } from './system-resolvers.ts';
 
 export interface DnsServerOptions {
   host: string;
@@ -28,12 +29,13 @@ export interface DnsServer {
 }
 
 /** The resolvers for a name outside our domain; empty: the question is refused. */
-export function resolversFor(name: string, { config }: Zone): Resolver[] {
+export function resolversFor(name: string, zone: Zone): Resolver[] {
+  const { config } = zone;
   if (!config.ExternalOn) return [];
-  const zone = Object.keys(config.ZoneResolvers)
+  const forwarded = Object.keys(config.ZoneResolvers)
     .filter((candidate) => isWithin(name, candidate))
     .sort((a, b) => b.length - a.length)[0];
-  const list = zone === undefined ? config.Resolvers : config.ZoneResolvers[zone]!;
+  const list = forwarded === undefined ? resolversInUse(zone) : config.ZoneResolvers[forwarded]!;
   return list.map(parseResolver).filter((resolver) => resolver !== undefined);
 }
 

@@ -23,35 +23,93 @@ export interface ForwarderOptions {
   signal: AbortSignal;
 }
 
-/** Asks resolvers one after the other, by the transport of the question. @returns undefined if all fail */
+/**
+ * Asks resolvers in their order, by the transport of the question.
+ * @returns undefined if none replies
+ */
 export type Forwarder = (
   message: Buffer,
   resolvers: readonly Resolver[],
   transport: Transport,
 ) => Promise<Buffer | undefined>;
 
-// Each UDP exchange has its own socket; a burst of questions must not use up all file descriptors.
-const maxExchanges = 256;
+// Each exchange has its own socket; a burst of questions must not use up all file descriptors.
+const maxQuestions = 256;
 
+/**
+ * After this part of the timeout, the next resolver is asked too. Clients wait about as long as the whole timeout, so
+ * they would never get an answer from behind a silent resolver.
+ */
+const nextAfter = 0.4;
+
+/** SERVFAIL, NOTIMP and REFUSED, after which the system's resolver also tries the next server. */
+const failureCodes = [2, 4, 5];
+
+/**
+ * Equal questions share one reply. That also ends a forwarding loop: a question that comes back waits for itself, until
+ * the timeout or another resolver's answer.
+ */
 export function createForwarder(options: ForwarderOptions): Forwarder {
+  const pending = new Map<string, Promise<Buffer | undefined>>();
   let running = 0;
   return async (message, resolvers, transport) => {
-    if (running >= maxExchanges) return undefined;
+    if (running >= maxQuestions || options.signal.aborted) return undefined;
+    const key = JSON.stringify([transport, resolvers, message.toString('latin1', 2)]);
+    const asking =
+      pending.get(key) ?? askInOrder(options, message, resolvers, transport).finally(() => pending.delete(key));
+    pending.set(key, asking);
     running++;
-    try {
-      for (const resolver of resolvers) {
-        if (options.signal.aborted) return undefined;
-        try {
-          return await exchange(options, message, resolver, transport);
-        } catch (error) {
-          options.log.debug('a resolver did not answer', { resolver: resolver.host, error: messageOf(error) });
-        }
-      }
-      return undefined;
-    } finally {
-      running--;
-    }
+    const reply = await asking;
+    running--;
+    return reply && Buffer.concat([message.subarray(0, 2), reply.subarray(2)]);
   };
+}
+
+/** Never rejects. @returns the first answer, or else the last reply that reports a failure */
+function askInOrder(
+  options: ForwarderOptions,
+  message: Buffer,
+  resolvers: readonly Resolver[],
+  transport: Transport,
+): Promise<Buffer | undefined> {
+  const { clock, log, signal, timeoutMs } = options;
+  const left = [...resolvers];
+  const ended = new AbortController();
+  let open = 0;
+  let failure: Buffer | undefined;
+  let cancelNext = () => {};
+  return new Promise((resolve) => {
+    const stop = () => finish(undefined);
+    const finish = (reply: Buffer | undefined) => {
+      cancelNext();
+      signal.removeEventListener('abort', stop);
+      ended.abort();
+      resolve(reply);
+    };
+    const ask = async (resolver: Resolver) => {
+      open++;
+      const reply = await exchange({ ...options, signal: ended.signal }, message, resolver, transport).catch(
+        (error) => {
+          if (!ended.signal.aborted)
+            log.debug('a resolver did not answer', { resolver: resolver.host, error: messageOf(error) });
+          return undefined;
+        },
+      );
+      open--;
+      if (reply && !failureCodes.includes(reply.readUInt8(3) & 0xf)) return finish(reply);
+      failure = reply ?? failure;
+      if (!ended.signal.aborted) askNext();
+    };
+    const askNext = () => {
+      cancelNext();
+      const resolver = left.shift();
+      if (left.length > 0) cancelNext = clock.after(timeoutMs * nextAfter, askNext);
+      if (resolver) void ask(resolver);
+      else if (open === 0) finish(failure);
+    };
+    signal.addEventListener('abort', stop, { once: true });
+    askNext();
+  });
 }
 
 /** Sends one question, with an unpredictable id, to one resolver. */
@@ -76,10 +134,7 @@ function exchange(
     const fail = (error: Error) => settle(() => reject(error));
     const onAbort = () => fail(new Error('stopping'));
     const onReply = (reply: Buffer) => {
-      if (reply.length < 12 || reply.readUInt16BE(0) !== id) return;
-      const answer = Buffer.from(reply);
-      message.copy(answer, 0, 0, 2);
-      settle(() => resolve(answer));
+      if (reply.length >= 12 && reply.readUInt16BE(0) === id) settle(() => resolve(reply));
     };
     const cancel = clock.after(timeoutMs, () => fail(new Error(`no answer in ${timeoutMs} ms`)));
     signal.addEventListener('abort', onAbort, { once: true });

@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import type { TaskNames } from '../../protocols/mesos/task-names.ts';
 import { messageOf } from '../../support/errors.ts';
 import { overwriteText } from '../../support/files.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -30,4 +31,24 @@ export function createHostsFile(path: string, log: Logger): (records: Records) =
       log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
     }
   };
+}
+
+/** Only the cluster's addresses, to which the agent adds the machine's if it needs them. */
+function createFallbackHosts(path: string, log: Logger): (records: Records) => void {
+  let written: Records | undefined;
+  return (records) => {
+    if (written === records) return;
+    try {
+      overwriteText(path, hostsText('', records));
+      written = records;
+    } catch (error) {
+      log.warn("the names for tasks can't be written", { path, error: messageOf(error) });
+    }
+  };
+}
+
+/** @returns a function that updates the hosts file of the node's tasks, if they have one */
+export function hostsWriter(names: TaskNames | undefined, log: Logger): (records: Records) => void {
+  if (names && 'hostsFile' in names) return createHostsFile(names.hostsFile, log);
+  return names?.fallbackHosts === undefined ? () => {} : createFallbackHosts(names.fallbackHosts, log);
 }

@@ -4,6 +4,7 @@ import { createHttpServer, HttpError, type HttpServer } from '../../support/http
 import type { Logger } from '../../support/logger.ts';
 import { recordName, splitTarget, type Zone } from './answer.ts';
 import type { RecordMap } from './generator.ts';
+import { resolversInUse } from './system-resolvers.ts';
 
 /** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and what the real one answered. */
 export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
@@ -64,12 +65,14 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
 }
 
 /** The whole configuration, in the order of the original, but without the password. */
-function shownConfig({ config, serial }: Zone): Record<string, unknown> {
+function shownConfig(zone: Zone): Record<string, unknown> {
+  const { config, serial } = zone;
   const shown: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(config)) {
     if (key === 'SOARefresh') shown.SOASerial = serial;
     shown[key] = value;
   }
+  shown.Resolvers = resolversInUse(zone);
   const { Principal, Secret } = config.MesosCredentials;
   shown.MesosCredentials = { Principal, Secret: Secret && '***' };
   return shown;

@@ -9,7 +9,6 @@ import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { coalesce } from '../../support/coalesce.ts';
 import { messageOf } from '../../support/errors.ts';
-import { readTextIfExists } from '../../support/files.ts';
 import { createScope, type Scope } from '../../support/scope.ts';
 import { patientTimer } from '../../support/watchdog.ts';
 import {
@@ -22,12 +21,12 @@ import {
 } from '../service.ts';
 import type { Zone } from './answer.ts';
 import { parseArguments } from './arguments.ts';
-import { ConfigError, type MesosDnsConfig, parseConfig, resolversOf } from './config.ts';
+import { ConfigError, type MesosDnsConfig, parseConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
 import { createForwarder } from './forward.ts';
 import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
-import { createHostsFile } from './hosts-file.ts';
+import { hostsWriter } from './hosts-file.ts';
 import { createHttpApi } from './http-api.ts';
 import { createStateLoader, type LoadState } from './master-state.ts';
 import type { MesosState } from './state.ts';
@@ -51,11 +50,10 @@ export const start: StartService = async (context) => {
 };
 
 async function readConfig(file: string): Promise<MesosDnsConfig> {
-  const resolvConf = (await readTextIfExists('/etc/resolv.conf')) ?? '';
   const text = await readFile(file, 'utf8').catch((error: unknown) => {
     throw new ConfigError(`can't read the configuration file ${file}: ${messageOf(error)}`);
   });
-  return parseConfig(text, file, () => resolversOf(resolvConf, ownAddresses(true)));
+  return parseConfig(text, file);
 }
 
 function ended(exit: ServiceExit): RunningService {
@@ -93,7 +91,6 @@ interface Server {
 function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
   const { clock, log, network } = context;
   const scope = createScope();
-  const names = readTaskNames(context.env);
   const refreshOnce = coalesce(() => refresh(server));
   const server: Server = {
     context,
@@ -109,7 +106,7 @@ function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
         updateNow(server);
       },
     ),
-    writeHosts: names && 'hostsFile' in names ? createHostsFile(names.hostsFile, log) : () => {},
+    writeHosts: hostsWriter(readTaskNames(context.env), log),
     update() {
       if (!scope.closed) void refreshOnce();
     },
@@ -238,7 +235,7 @@ function generate(server: Server, state: MesosState, masters: string): void {
   const records = generateRecords(state, config, {
     masters: server.masters,
     resolve: hosts.resolve,
-    interfaces: () => ownAddresses(false).filter((address) => !/^fe80:/i.test(address)),
+    interfaces: () => ownAddresses().filter((address) => !/^fe80:/i.test(address)),
   });
   server.zone = { config, records, serial: serialAt(context.clock) };
   writeHosts(records);
@@ -302,7 +299,7 @@ function inOrder(masters: readonly string[], configured: readonly string[]): str
   return [...(leader === undefined ? [] : [leader]), ...others.sort((a, b) => place(a) - place(b))];
 }
 
-function ownAddresses(loopback: boolean): string[] {
+function ownAddresses(): string[] {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-  return all.filter(({ internal }) => loopback || !internal).map(({ address }) => address);
+  return all.filter(({ internal }) => !internal).map(({ address }) => address);
 }

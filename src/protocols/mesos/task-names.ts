@@ -3,13 +3,13 @@ import type { TaskInfo } from './types.ts';
 
 /**
  * How tasks that run as processes resolve the cluster's names: by nameservers on the standard port or, if Mesos-DNS
- * uses another one, by a hosts file.
+ * uses another one, by a hosts file. `fallbackHosts` has the cluster's addresses for a machine without resolv.conf.
  */
-export type TaskNames = { nameservers: readonly string[] } | { hostsFile: string };
+export type TaskNames = { nameservers: readonly string[]; fallbackHosts?: string | undefined } | { hostsFile: string };
 
 export function readTaskNames(env: Readonly<Record<string, string>>): TaskNames | undefined {
-  const { hostsFile, nameservers } = readSettings(env);
-  return hostsFile ? { hostsFile } : nameservers && { nameservers };
+  const { hostsFile, nameservers, fallbackHosts } = readSettings(env);
+  return hostsFile ? { hostsFile } : nameservers && { nameservers, fallbackHosts };
 }
 
 /**

@@ -19,7 +19,7 @@ const recorded = json<MesosDnsConfig>('v1-config.json');
 
 /** The zone that the real Mesos-DNS served while it was recorded. */
 function recordedZone(): Zone {
-  const config = parseConfig(text('v1-config.json'), '/config.json', () => []);
+  const config = parseConfig(text('v1-config.json'), '/config.json');
   const records = generateRecords(parseState(text('master-state.json'))!, config, {
     masters: config.Masters,
     resolve: () => [],

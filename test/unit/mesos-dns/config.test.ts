@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parseArguments } from '../../../src/embedded/mesos-dns/arguments.ts';
-import { parseConfig, parseResolver, resolversOf } from '../../../src/embedded/mesos-dns/config.ts';
+import { parseConfig, parseResolver } from '../../../src/embedded/mesos-dns/config.ts';
 import { hashTaskId, mangleDomain, rfc952, rfc1123 } from '../../../src/embedded/mesos-dns/labels.ts';
 
-const parse = (settings: object) => parseConfig(JSON.stringify(settings), '/config.json', () => ['9.9.9.9']);
+const parse = (settings: object) => parseConfig(JSON.stringify(settings), '/config.json');
 const masters = ['10.0.0.1:5050'];
 
 describe('config.json', () => {
@@ -29,19 +29,17 @@ describe('config.json', () => {
     expect(config).toMatchObject({ Masters: masters, RefreshSeconds: 1, HttpPort: 1234, DnsOn: false, TTL: 60 });
   });
 
-  it('completes names and takes the local resolvers for an empty list', () => {
+  it('completes names', () => {
     const config = parse({
       masters,
       domain: 'DC.Example',
       SOARname: 'admin@example',
       SOAMname: 'ns.example.',
-      resolvers: [],
     });
     expect(config).toMatchObject({
       Domain: 'dc.example',
       SOARname: 'admin.example.',
       SOAMname: 'ns.example.',
-      Resolvers: ['9.9.9.9'],
     });
   });
 
@@ -69,8 +67,8 @@ describe('config.json', () => {
   });
 
   it('is refused when it is no JSON object', () => {
-    expect(() => parseConfig('{', '/c.json', () => [])).toThrow('/c.json is not JSON');
-    expect(() => parseConfig('[]', '/c.json', () => [])).toThrow('JSON object');
+    expect(() => parseConfig('{', '/c.json')).toThrow('/c.json is not JSON');
+    expect(() => parseConfig('[]', '/c.json')).toThrow('JSON object');
   });
 });
 
@@ -80,14 +78,10 @@ describe('resolvers', () => {
     ['127.0.0.1:5353', { host: '127.0.0.1', port: 5353 }],
     ['fd00::1', { host: 'fd00::1', port: 53 }],
     ['[fd00::1]:5353', { host: 'fd00::1', port: 5353 }],
+    ['fe80::1%wlan0', { host: 'fe80::1%wlan0', port: 53 }],
     ['example.org', undefined],
   ])('%s', (text, expected) => {
     expect(parseResolver(text)).toEqual(expected);
-  });
-
-  it('are taken from resolv.conf, except for this machine itself', () => {
-    const text = '# comment\nsearch x\nnameserver 10.0.0.1\nnameserver 127.0.0.1\nnameserver fd00::1\n';
-    expect(resolversOf(text, ['127.0.0.1'])).toEqual(['10.0.0.1', 'fd00::1']);
   });
 });
 

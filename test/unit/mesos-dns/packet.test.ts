@@ -113,9 +113,8 @@ describe('answers', () => {
 });
 
 describe('names outside the domain', () => {
-  it('are refused if external names are disabled or there is no resolver', async () => {
+  it('are refused if external names are disabled', async () => {
     expect((await ask(zoneOf({}, { ExternalOn: false }), 'example.org', 'A')).packet.rcode).toBe('REFUSED');
-    expect((await ask(zoneOf({}, { Resolvers: [] }), 'example.org', 'A')).packet.rcode).toBe('REFUSED');
   });
 
   it('fail when no resolver answers', async () => {

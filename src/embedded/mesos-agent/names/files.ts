@@ -1,3 +1,5 @@
+import { nameserversIn } from '../../../support/resolv-conf.ts';
+
 /** The system's resolver ignores further ones. Source: resolv.conf(5). */
 const mostNameservers = 3;
 
@@ -7,7 +9,7 @@ const mostNameservers = 3;
  */
 export function resolvConf(machine: string, cluster: readonly string[]): string {
   const lines = machine.split('\n').map((line) => line.trim());
-  const own = lines.flatMap((line) => /^nameserver\s+(\S+)/.exec(line)?.[1] ?? []);
+  const own = nameserversIn(machine).filter((address) => !cluster.includes(address));
   const nameservers = [...cluster.slice(0, mostNameservers - 1), ...own].slice(0, mostNameservers);
   const others = lines.filter((line) => /^(search|domain|options|sortlist)\s/.test(line));
   return [

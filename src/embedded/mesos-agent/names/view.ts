@@ -1,11 +1,13 @@
-import { existsSync, type FSWatcher, mkdirSync, realpathSync, watch, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import type { TaskNames } from '../../../protocols/mesos/task-names.ts';
-import { messageOf } from '../../../support/errors.ts';
+import { coalesce } from '../../../support/coalesce.ts';
+import { messageOf, valueOr } from '../../../support/errors.ts';
 import { enterView, type FileView, type LaidFile, openFileView } from '../../../support/file-view.ts';
-import { overwriteText, readTextIfExists } from '../../../support/files.ts';
 import type { Logger } from '../../../support/logger.ts';
-import { nsswitchConf, resolvConf } from './files.ts';
+import { findRunningTasks, type RunningTask, renewEarlierViews } from './earlier-views.ts';
+import { inputsOf, type Replacement, writeReplacements } from './replacements.ts';
+import { watchPaths } from './watch-paths.ts';
 
 /** Lets tasks resolve the cluster's names in every usual way. */
 export interface NamesView {
@@ -14,91 +16,95 @@ export interface NamesView {
   close(): void;
 }
 
-/** Through its socket the resolver would ask a daemon outside, which doesn't know the cluster. */
-const nscdFolder = '/var/run/nscd';
+interface Options {
+  /** For the replacements: `meta/names` in the agent's work folder. */
+  folder: string;
+  /** Where to find the system's programs. */
+  path: string;
+  log: Logger;
+}
+
+interface State extends Options {
+  readonly names: TaskNames;
+  /** The tasks that an earlier agent has started. */
+  readonly inherited: Promise<RunningTask[]>;
+  /** Undefined as long as it can't be opened. */
+  view: FileView | undefined;
+  /** Whether the replacements are outdated because they couldn't be written. */
+  stale: boolean;
+  unwatch: () => void;
+  closed: boolean;
+}
 
 /**
- * Prepares mounts that replace the files which configure name resolution, for tasks only.
- * @param options.folder for the replacements
- * @param options.path where to find the system's programs
+ * Prepares mounts that replace the files which configure name resolution, for tasks only. Replacing one of the machine's
+ * files removes the mount over it, also for running tasks, so the mounts are repeated after each change.
  */
-export function openNamesView(
-  names: TaskNames,
-  { folder, path, log }: { folder: string; path: string; log: Logger },
-): NamesView {
-  const watchers: FSWatcher[] = [];
-  let closed = false;
-
-  const opening = async (): Promise<FileView> => {
-    const files = await writeFiles(names, folder);
-    const view = await openFileView(files, path);
-    const renew = () =>
-      void writeFiles(names, folder)
-        .then(() => view.renew())
-        .catch((error) =>
-          log.warn("the files for tasks' name resolution can't be written", { error: messageOf(error) }),
-        );
-    // Replacing one of the machine's files removes the mount over it, also for running tasks.
-    for (const { target } of files) watchers.push(...watchFile(target, renew));
-    return view;
-  };
-  const opened = opening().catch((error) => {
-    log.info("tasks can resolve the cluster's names only by asking MESOS_DNS_SERVER", { reason: messageOf(error) });
-    return undefined;
-  });
-  const close = () => {
-    closed = true;
-    for (const watcher of watchers.splice(0)) watcher.close();
-    void opened.then((view) => view?.close());
-  };
-  void opened.then(() => closed && close());
-
+export function openNamesView(names: TaskNames, options: Options): NamesView {
+  const { folder } = options;
+  const inherited = existsSync(folder) ? findRunningTasks(join(folder, '..', '..')) : Promise.resolve([]);
+  const state: State = { ...options, names, inherited, view: undefined, stale: false, unwatch() {}, closed: false };
+  const update = coalesce(() => updateView(state, () => void update()));
+  const opened = update();
   return {
     async enter(directory) {
-      const view = await opened;
-      return view ? enterView(view.pid, directory) : [];
+      await (state.stale ? update() : opened);
+      return state.view ? enterView(state.view.pid, directory) : [];
     },
-    close,
+    close() {
+      state.closed = true;
+      state.unwatch();
+      state.view?.close();
+    },
   };
 }
 
-/** Writes the replacements in place, since they may be mounted already. */
-async function writeFiles(names: TaskNames, folder: string): Promise<LaidFile[]> {
-  mkdirSync(folder, { recursive: true });
-  const files: LaidFile[] = [];
-  const lay = (target: string, text: string) => {
-    const source = join(folder, basename(target));
-    overwriteText(source, text);
-    files.push({ source, target });
-  };
-  if ('hostsFile' in names) {
-    // Mesos-DNS writes it, but perhaps later.
-    if (!existsSync(names.hostsFile)) {
-      mkdirSync(dirname(names.hostsFile), { recursive: true });
-      writeFileSync(names.hostsFile, (await readTextIfExists('/etc/hosts')) ?? '', { mode: 0o644 });
-    }
-    files.push({ source: names.hostsFile, target: '/etc/hosts' });
-  } else lay('/etc/resolv.conf', resolvConf((await readTextIfExists('/etc/resolv.conf')) ?? '', names.nameservers));
-  const nsswitch = nsswitchConf((await readTextIfExists('/etc/nsswitch.conf')) ?? '');
-  if (nsswitch !== undefined) lay('/etc/nsswitch.conf', nsswitch);
-  if (existsSync(nscdFolder)) {
-    const source = join(folder, 'nscd');
-    mkdirSync(source, { recursive: true });
-    files.push({ source, target: nscdFolder });
-  }
-  return files;
-}
-
-/** Reports changes of a file, and of the target if it is a link. */
-function watchFile(path: string, onChange: () => void): FSWatcher[] {
+/** Never rejects. */
+async function updateView(state: State, onChange: () => void): Promise<void> {
+  const { names, folder, path, log } = state;
+  if (state.closed || process.platform !== 'linux') return;
+  const unwatchOld = state.unwatch;
+  state.unwatch = watchPaths(inputsOf(names), onChange);
+  unwatchOld();
   try {
-    return [...new Set([path, realpathSync(path)])].map((place) =>
-      watch(dirname(place), { persistent: false }, (_, name) => {
-        if (name === basename(place)) onChange();
-      }).on('error', () => {}),
+    const replacements = writeReplacements(names, folder);
+    const mounts = replacements.map((replacement) => mountOf(replacement, folder));
+    state.stale = false;
+    if (state.view) state.view.renew();
+    else await openView(state, mounts);
+    const needed = replacements.filter(({ needed }) => needed);
+    await renewEarlierViews(await state.inherited, needed, path).catch((error) =>
+      log.warn("tasks from before the agent's restart may not resolve the cluster's names", {
+        error: messageOf(error),
+      }),
     );
-  } catch {
-    // Then running tasks may lose the names, as when the system has no watches left.
-    return [];
+  } catch (error) {
+    state.stale = true;
+    log.warn("the files for tasks' name resolution can't be written", { error: messageOf(error) });
   }
+}
+
+async function openView(state: State, mounts: readonly LaidFile[]): Promise<void> {
+  try {
+    state.view = await openFileView(mounts, state.path);
+    if (state.closed) state.view.close();
+  } catch (error) {
+    state.log.info("tasks can resolve the cluster's names only by asking MESOS_DNS_SERVER", {
+      reason: messageOf(error),
+    });
+  }
+}
+
+/**
+ * A view has a fixed list of mounts, but which ones are needed changes. So each target is a symbolic link: to the
+ * machine's file, or else to the source itself, which the view takes for mounted.
+ */
+function mountOf({ source, target, needed }: Replacement, folder: string): LaidFile {
+  const link = join(folder, `${basename(target)}.target`);
+  const wanted = needed ? target : source;
+  if (valueOr(() => readlinkSync(link), undefined) !== wanted) {
+    rmSync(link, { force: true });
+    symlinkSync(wanted, link);
+  }
+  return { source, target: link };
 }

@@ -1,0 +1,64 @@
+import { execFile } from 'node:child_process';
+import { readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { promisify } from 'node:util';
+import { findTaskRecords } from '../../../protocols/mesos/task-processes.ts';
+import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
+import { valueOr } from '../../../support/errors.ts';
+import type { LaidFile } from '../../../support/file-view.ts';
+import { isAlive, type ProcessIdentity } from '../../../support/process.ts';
+
+const namespaceOf = (pid: number | 'self', kind: 'mnt' | 'user') =>
+  valueOr(() => readlinkSync(`/proc/${pid}/ns/${kind}`), undefined);
+
+const inOtherUserNamespace = (pid: number) => namespaceOf(pid, 'user') !== namespaceOf('self', 'user');
+
+export interface RunningTask {
+  sandbox: string;
+  /** Its wrapper. */
+  leader: ProcessIdentity;
+}
+
+/** Tasks that have outlived an agent are still in the view that it had opened. */
+export async function findRunningTasks(workDir: string): Promise<RunningTask[]> {
+  return (await findTaskRecords(workDir)).flatMap(({ sandbox, record: { leader, end } }) =>
+    !end && isAlive(leader) ? [{ sandbox, leader }] : [],
+  );
+}
+
+/** Tasks can write their records, so these must not lead root into a namespace of another program or user. */
+function isInView(pid: number, sandbox: string): boolean {
+  const environment = valueOr(() => readFileSync(`/proc/${pid}/environ`, 'utf8'), '').split('\0');
+  return (
+    environment.includes(`${sandboxVariable}=${sandbox}`) &&
+    namespaceOf(pid, 'mnt') !== namespaceOf('self', 'mnt') &&
+    !(process.getuid?.() === 0 && inOtherUserNamespace(pid))
+  );
+}
+
+/**
+ * Repeats the mounts that are missing in the views of these tasks. For other users than root, that needs an nsenter
+ * with `--keep-caps`.
+ * @param path the PATH for programs
+ * @throws Error if a mount fails
+ */
+export async function renewEarlierViews(
+  tasks: readonly RunningTask[],
+  files: readonly LaidFile[],
+  path: string,
+): Promise<void> {
+  const asUser = process.getuid?.() === 0 ? [] : ['--user', '--preserve-credentials', '--keep-caps'];
+  for (const { sandbox, leader } of tasks)
+    for (const file of files) {
+      if (!isAlive(leader) || !isInView(leader.pid, sandbox) || isMounted(leader.pid, file)) continue;
+      const mount = ['mount', '--bind', file.source, file.target];
+      await promisify(execFile)('nsenter', ['--target', String(leader.pid), '--mount', ...asUser, ...mount], {
+        env: { PATH: path },
+      });
+    }
+}
+
+function isMounted(pid: number, { source, target }: LaidFile): boolean {
+  // An absolute link below /proc/PID/root would lead back to this process's root.
+  const [ours, theirs] = [statSync(source), statSync(`/proc/${pid}/root${realpathSync(target)}`)];
+  return ours.dev === theirs.dev && ours.ino === theirs.ino;
+}

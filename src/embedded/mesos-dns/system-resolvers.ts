@@ -1,0 +1,43 @@
+import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { valueOr } from '../../support/errors.ts';
+import { nameserversIn } from '../../support/resolv-conf.ts';
+import type { Zone } from './answer.ts';
+
+type Interfaces = Readonly<Record<string, readonly { address: string; scopeid?: number | undefined }[] | undefined>>;
+
+/** The configured resolvers, or else the machine's. These change with its network, so they are read for each use. */
+export function resolversInUse(zone: Zone): string[] {
+  const { ExternalOn, Resolvers } = zone.config;
+  if (!ExternalOn || Resolvers.length > 0) return Resolvers;
+  const text = valueOr(() => readFileSync('/etc/resolv.conf', 'utf8'), '');
+  return systemResolvers(text, zone, () => valueOr(networkInterfaces, {}));
+}
+
+/** The nameservers of a resolv.conf, without the cluster's own, which would send queries back. */
+export function systemResolvers(resolvConf: string, zone: Zone, interfaces: () => Interfaces): string[] {
+  const listed = nameserversIn(resolvConf).filter((address) => isIP(address) !== 0);
+  // Without any, programs ask the local machine. Source: resolv.conf(5).
+  const all = listed.length > 0 ? listed.map((address) => withZoneName(address, interfaces)) : ['127.0.0.1'];
+  const own = clusterServers(zone, interfaces);
+  return [...new Set(all)].filter((address) => !own.includes(address));
+}
+
+/** systemd-resolved gives the zone of a link-local address as a number; Node.js only takes an interface's name. */
+function withZoneName(address: string, interfaces: () => Interfaces): string {
+  const [ip, zone = ''] = address.split('%');
+  if (!/^\d+$/.test(zone)) return address;
+  const [name] =
+    Object.entries(interfaces()).find(([, list]) => list?.some(({ scopeid }) => scopeid === Number(zone))) ?? [];
+  return name === undefined ? address : `${ip}%${name}`;
+}
+
+/** Where a Mesos-DNS of this cluster listens on port 53, the only one that resolv.conf can name: each node has one. */
+function clusterServers({ config, records }: Zone, interfaces: () => Interfaces): string[] {
+  if (config.Port !== 53) return [];
+  const nodes = ['master', 'slave'].flatMap((name) => [...(records.A.get(`${name}.${config.Domain}.`) ?? [])]);
+  const configured = config.Masters.map((master) => master.slice(0, master.lastIndexOf(':')));
+  const local = () => Object.values(interfaces()).flatMap((list) => list?.map(({ address }) => address) ?? []);
+  return [...(['0.0.0.0', '::'].includes(config.Listener) ? local() : [config.Listener]), ...nodes, ...configured];
+}
