@@ -15,8 +15,7 @@ type Question = { host: string; port: number; name: string };
  * it has read a master's state, so it is ready when it answers for `leader.<domain>`.
  */
 function plan(context: ComponentContext): ServicePlan<Question> {
-  const { place, control, config, site } = context;
-  const resolvers = config.network.resolvers.length > 0 ? config.network.resolvers : (site.resolvers ?? []);
+  const { place, control, config } = context;
   const configFile = posix.join(place.dataDir, 'mesos-dns', 'config.json');
   const settings: Record<string, unknown> = {
     zk: zkUrl(context, mesosPath),
@@ -26,9 +25,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     port: place.ports.dns,
     HTTPListener: place.address,
     httpPort: place.ports['mesos-dns-http'],
-    resolvers,
-    // An empty list means the system's resolvers, which in a container ask this very server.
-    ...(site.resolvers && resolvers.length === 0 ? { externalon: false } : {}),
+    ...forwarding(context),
     ...timingOf('mesos-dns', context),
   };
   for (const [key, value] of Object.entries(config.components['mesos-dns'].flags)) {
@@ -45,6 +42,17 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     url,
     probe: { host, port, name: `leader.${config.network.domain}` },
   });
+}
+
+/** Resolvers that the user has configured don't depend on the machine's network. */
+function forwarding({ config, site }: ComponentContext): { resolvers: readonly string[]; externalon?: false } {
+  const { resolvers } = config.network;
+  const byFlag = Object.entries(config.components['mesos-dns'].flags).some(
+    ([key, value]) => key.toLowerCase() === 'resolvers' && value !== null && JSON.stringify(toJson(value)) !== '[]',
+  );
+  if (byFlag || resolvers.length > 0 || !site.resolvers) return { resolvers };
+  // An empty list means the system's resolvers, which in a container ask this very server.
+  return site.resolvers.length > 0 ? { resolvers: site.resolvers } : { resolvers: [], externalon: false };
 }
 
 /** Flags are texts; numbers, booleans and lists are given as JSON. */

@@ -173,11 +173,14 @@ function toSite(
       dataDir: folders[i]!,
     };
   });
+  const current = upstreamResolvers(nodes.map(({ address }) => address));
+  // A change restarts the nodes, which is of no use while the machine is offline.
+  const resolvers = current.length > 0 ? current : (known?.resolvers ?? []);
   return {
     ...places,
     nodes,
     subnet: formatSubnet(subnet),
-    resolvers: known?.resolvers ?? upstreamResolvers(),
+    resolvers,
     remarks: [
       ...places.remarks.filter((remark) => !remark.startsWith(subnetRemark)),
       remarkOn(subnet, surroundings(local).routes),

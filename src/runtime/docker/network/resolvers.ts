@@ -1,21 +1,30 @@
-import { getServers } from 'node:dns';
+import { Resolver } from 'node:dns';
 import { readFileSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
+import { valueOr } from '../../../support/errors.ts';
+import { nameserversIn } from '../../../support/resolv-conf.ts';
+
+/** Where systemd-resolved, NetworkManager and Debian's dnsmasq list the servers behind a stub resolver on loopback. */
+const upstreamFiles = [
+  '/run/systemd/resolve/resolv.conf',
+  '/run/NetworkManager/no-stub-resolv.conf',
+  '/run/dnsmasq/resolv.conf',
+];
 
 /**
  * Where a cluster's Mesos-DNS forwards other names: to this machine's resolvers, except those on a loopback address,
  * which means something else inside a container. (The containers' own resolver asks Mesos-DNS, so using that one would
  * cause a loop.)
+ * @param nodes the addresses of the cluster's nodes, which would cause a loop too
  */
-export function upstreamResolvers(): string[] {
+export function upstreamResolvers(nodes: readonly string[] = []): string[] {
   const usable = (addresses: readonly string[]) =>
-    addresses.filter((address) => /^\d+\.\d+\.\d+\.\d+$/.test(address) && !address.startsWith('127.'));
-  const own = usable(getServers());
-  if (own.length > 0) return own.slice(0, 3);
-  // systemd-resolved listens on loopback; this file has the servers that it uses.
-  try {
-    const text = readFileSync('/run/systemd/resolve/resolv.conf', 'utf8');
-    return usable([...text.matchAll(/^nameserver\s+(\S+)/gm)].map((match) => match[1] ?? '')).slice(0, 3);
-  } catch {
-    return [];
-  }
+    [...new Set(addresses)]
+      .filter((address) => isIPv4(address) && !/^(127|0)\./.test(address) && !nodes.includes(address))
+      .slice(0, 3);
+  // The default resolver keeps the servers from the start of the process.
+  const own = usable(new Resolver().getServers());
+  if (own.length > 0) return own;
+  const lists = upstreamFiles.map((file) => usable(nameserversIn(valueOr(() => readFileSync(file, 'utf8'), ''))));
+  return lists.find((list) => list.length > 0) ?? [];
 }
