@@ -1,6 +1,5 @@
 import type { RecordType } from 'dns-packet';
-import { askDns } from '../../clients/dns.ts';
-import { notInCluster } from '../../clients/http.ts';
+import { explainFailure, lookUp } from '../../cluster/look-up.ts';
 import { ownAddressTowards } from '../../cluster/own-address.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { openCluster } from '../open-cluster.ts';
@@ -23,7 +22,7 @@ const types: readonly RecordType[] = [
 
 /** `dns NAME [TYPE]`: asks the first Mesos-DNS that answers. */
 export async function run(context: CommandContext): Promise<number> {
-  const { plan } = await openCluster(context);
+  const { plan, site } = await openCluster(context);
   const name = (argument(context, 'name') ?? '').replace(/\.$/, '');
   const asked = (argument(context, 'type') ?? 'A').toUpperCase();
   const type = types.find((known) => known === asked);
@@ -35,7 +34,7 @@ export async function run(context: CommandContext): Promise<number> {
     throw new DevclusterError('usage', 'USAGE', `'${name}' is not a DNS name`, {
       hint: 'For instance: devcluster dns web.shop.samples.marathon.mesos',
     });
-  const reply = await askFirst(plan.endpoints.dns, name, type);
+  const reply = await lookUp({ plan, site }, name, type);
   const rows = [...reply.answers, ...reply.authorities].map((answer) => [
     answer.name,
     'ttl' in answer ? String(answer.ttl ?? 0) : '',
@@ -46,21 +45,10 @@ export async function run(context: CommandContext): Promise<number> {
   const { rcode, answers, authorities, additionals } = reply;
   if (plan.runtime === 'docker' && answers.length > 0 && !ownAddressTowards(plan.nodes[0]!.site.address))
     context.progress.note('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.');
+  const explanation = explainFailure({ plan, site }, name, rcode);
+  if (explanation) context.progress.note(explanation);
   context.output.result({ name, type, rcode, answers, authorities, additionals }, text);
   return reply.answers.length > 0 ? exitCodes.ok : exitCodes.notFound;
-}
-
-async function askFirst(servers: readonly string[], name: string, type: RecordType) {
-  let failure: unknown = notInCluster('Mesos-DNS');
-  for (const server of servers) {
-    const colon = server.lastIndexOf(':');
-    try {
-      return await askDns({ host: server.slice(0, colon), port: Number(server.slice(colon + 1)) }, name, type);
-    } catch (error) {
-      failure = error;
-    }
-  }
-  throw failure;
 }
 
 function describeData(data: unknown): string {

@@ -1,0 +1,92 @@
+import type { RecordType } from 'dns-packet';
+import { askDns, type DnsReply } from '../clients/dns.ts';
+import { notInCluster } from '../clients/http.ts';
+import { servicesOf } from '../plan/services.ts';
+import type { ClusterPlan, Site } from '../plan/types.ts';
+import { DevclusterError } from '../support/errors.ts';
+
+interface Cluster {
+  plan: ClusterPlan;
+  site: Site;
+}
+
+/** Long enough for Mesos-DNS to get past two silent nameservers. */
+const forwardedTimeoutMs = 4800;
+
+/**
+ * Asks the first Mesos-DNS that answers.
+ * @throws DevclusterError `timeout` / DNS_NO_ANSWER, which says whether Mesos-DNS or a nameserver behind it is silent
+ */
+export async function lookUp(cluster: Cluster, name: string, type: RecordType): Promise<DnsReply> {
+  const { plan } = cluster;
+  let failure: unknown = notInCluster('Mesos-DNS');
+  for (const address of plan.endpoints.dns) {
+    const colon = address.lastIndexOf(':');
+    const server = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
+    const askOwn = () => askDns(server, `leader.${forwardingOf(plan).domain}`, 'A');
+    try {
+      if (!isForwarded(plan, name)) return await askDns(server, name, type);
+      await askOwn();
+      const reply = await askDns(server, name, type, forwardedTimeoutMs).catch(() => undefined);
+      if (reply) return reply;
+      await askOwn();
+    } catch (error) {
+      failure = error;
+      continue;
+    }
+    const { upstream, hint } = describeUpstream(cluster, name);
+    const message = `No DNS answer for ${name} ${type}: Mesos-DNS works, but got no answer from ${upstream}`;
+    throw new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint });
+  }
+  throw failure;
+}
+
+/** Why a name outside the cluster's domain got SERVFAIL or REFUSED; undefined for all other replies. */
+export function explainFailure(cluster: Cluster, name: string, rcode: string): string | undefined {
+  const { plan, site } = cluster;
+  if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
+  if (!forwardingOf(plan).enabled)
+    return site.resolvers?.length === 0
+      ? 'Mesos-DNS forwards no names: at the last `up`, this machine had no nameserver that containers can use (IPv4, not loopback). Run `devcluster up` when it has one, or set network.resolvers.'
+      : 'Mesos-DNS forwards no names: externalOn is false in its flags.';
+  const { upstream, hint } = describeUpstream(cluster, name);
+  return `Mesos-DNS works, but got no usable answer from ${upstream}. ${hint}`;
+}
+
+function describeUpstream({ plan, site }: Cluster, name: string): { upstream: string; hint: string } {
+  const { resolvers, zones } = forwardingOf(plan);
+  const [, ofZone] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
+  const servers = ofZone ?? resolvers;
+  if (servers.length === 0)
+    return { upstream: 'the nameservers in /etc/resolv.conf', hint: "Check this machine's network." };
+  const upstream = servers.join(', ');
+  return !ofZone && upstream === site.resolvers?.join(', ')
+    ? { upstream, hint: "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers." }
+    : { upstream, hint: "Check this machine's network, and the resolvers in devcluster.yml." };
+}
+
+/** From the `config.json` of Mesos-DNS, whose keys may have any case. */
+function forwardingOf(plan: ClusterPlan) {
+  const service = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
+  const entries = Object.entries(JSON.parse(service?.files[0]?.content ?? '{}') as object);
+  const settings: {
+    domain?: string;
+    externalon?: boolean;
+    resolvers?: string[];
+    zoneresolvers?: Record<string, string[]>;
+  } = Object.fromEntries(entries.map(([key, value]) => [key.toLowerCase(), value]));
+  return {
+    domain: settings.domain ?? plan.domain,
+    enabled: settings.externalon !== false,
+    resolvers: settings.resolvers ?? ['8.8.8.8'],
+    zones: settings.zoneresolvers ?? {},
+  };
+}
+
+function isForwarded(plan: ClusterPlan, name: string): boolean {
+  return !isWithin(name, forwardingOf(plan).domain);
+}
+
+function isWithin(name: string, zone: string): boolean {
+  return `.${name}`.toLowerCase().endsWith(`.${zone.replace(/\.$/, '')}`.toLowerCase());
+}
