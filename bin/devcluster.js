@@ -1,12 +1,15 @@
 #!/usr/bin/env node
-// CommonJS, and nothing loaded that isn't needed: the ES module loader alone takes as long as all this.
-const [first, ...rest] = process.argv.slice(2);
-const asksVersion = first === 'version' || first === '--version' || first === '-V';
-if (asksVersion && (rest.length === 0 || (rest.length === 1 && rest[0] === '--json'))) {
+// CommonJS, and nothing loaded that isn't needed: the ES module loader alone takes as long as all this. Old versions of
+// Node.js must be able to parse it, to be told that they are too old.
+const args = process.argv.slice(2);
+const asksVersion = args[0] === 'version' || args[0] === '--version' || args[0] === '-V';
+if (asksVersion && (args.length === 1 || (args.length === 2 && args[1] === '--json'))) {
   const { version, commit } = require('../dist/build.json');
-  process.stdout.write(
-    rest.length === 0 ? `${version}\n` : `${JSON.stringify({ version, commit, node: process.version })}\n`,
-  );
+  const text = args.length === 1 ? version : JSON.stringify({ version, commit, node: process.version });
+  process.stdout.write(`${text}\n`);
 } else {
-  require('../dist/cli.cjs');
+  const { unsupportedNode, report } = require('./node-version.js');
+  const error = unsupportedNode(require('../package.json').engines.node);
+  if (error) report(error, args);
+  else require('../dist/cli.cjs');
 }

@@ -13,6 +13,7 @@ import { buildConsole } from './console.mjs';
 import { writeLicences } from './licences.mjs';
 import { rehearse } from './rehearsal.mjs';
 import { stubbedPackages } from './stubbed-packages.mjs';
+import { checkedModules, writeVersionCheck } from './version-check.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
@@ -41,6 +42,7 @@ try {
     buildCachedBundle({ entry: 'src/embedded/node-host/main.ts', name: 'node-host', dist: fresh, earlier: dist }),
     build({
       ...library,
+      ...checkedModules,
       entryPoints: {
         fixture: 'src/fixture/index.ts',
         vitest: 'src/fixture/vitest.ts',
@@ -51,9 +53,6 @@ try {
       splitting: true,
       chunkNames: 'chunks/[name]-[hash]',
       format: 'esm',
-      banner: {
-        js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
-      },
     }),
     buildConsole({ root, folder: join(fresh, 'console'), earlier: join(dist, 'console') }),
     // For containers; so small that a code cache would save nothing.
@@ -72,12 +71,13 @@ try {
         resolveDir: join(root, 'src/fixture'),
       },
       outdir: undefined,
-      outfile: join(fresh, 'fixture.cjs'),
+      outfile: join(fresh, 'fixture-main.cjs'),
       format: 'cjs',
       banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
       define: { 'import.meta.url': 'bundleUrl' },
     }),
   ]);
+  await writeVersionCheck(root, fresh);
   const metafiles = bundles.map(({ metafile }) => metafile);
   await writeLicences(root, metafiles, join(fresh, 'licences.txt'));
   await writeBuildStamp(root, fresh);

@@ -28,7 +28,8 @@ const megabyte = 1024 * 1024;
 /** Makes every check; one that can't be made becomes a warning. Never throws. */
 export async function runChecks(input: DoctorInput): Promise<Check[]> {
   const checks: Record<string, () => Finding | Promise<Finding>> = {
-    node: checkNode,
+    // With an unsupported one, the command ends before this.
+    node: () => ({ state: 'ok', title: `Node.js ${process.versions.node}` }),
     state: () => checkStateFolder(input.root),
     disk: () => checkDisk(input.root),
     memory: checkMemory,
@@ -53,16 +54,6 @@ async function runDockerChecks({ env, network = false, config }: DoctorInput): P
     return undefined;
   });
   return failure ? [failure] : checks;
-}
-
-function checkNode(): Finding {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 17)) return { state: 'ok', title: `Node.js ${process.versions.node}` };
-  return {
-    state: 'failure',
-    title: `Node.js ${process.versions.node} is too old`,
-    hint: 'devcluster needs Node.js 20.17 or newer.',
-  };
 }
 
 async function checkStateFolder(root: string): Promise<Finding> {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { pretendNode } from '../../support/other-node.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -11,8 +12,8 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 let folder: string;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-packaging-'));
-  for (const path of ['package.json', 'scripts/prepare.mjs', 'scripts/packed.mjs'])
-    await cp(join(root, path), join(folder, path));
+  for (const path of ['package.json', 'bin', 'scripts/prepare.mjs', 'scripts/packed.mjs'])
+    await cp(join(root, path), join(folder, path), { recursive: true });
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
@@ -23,6 +24,12 @@ it('names the way to a global installation when npm comes from a git address', (
   const { status, stdout, stderr } = run('prepare.mjs', [], { npm_config_global: 'true', npm_command: 'install' });
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' });
   expect(stderr).toMatch(/^npm can only install .* clone .* `npm install --global \.`\n$/);
+});
+
+it('refuses to build with a Node.js that is too old', async () => {
+  const { status, stderr } = run('prepare.mjs', [], await pretendNode(folder, { version: '18.20.8' }));
+  expect(status).toBe(3);
+  expect(stderr).toMatch(/^error: devcluster needs Node\.js 20\.17 .* but this is 18\.20\.8 .*\nhint: .*\n$/);
 });
 
 it('leaves out the script that npm would warn about at each installation, while it is packed', async () => {

@@ -1,0 +1,98 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build, transform } from 'esbuild';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pretendNode } from '../support/other-node.ts';
+import { bin } from './devcluster.ts';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const require = createRequire(import.meta.url);
+const message = /devcluster needs Node\.js 20\.17 .*, but this is 18\.20\.8 \(.*node\)/;
+
+let folder: string;
+let env: NodeJS.ProcessEnv;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'node-version-'));
+  env = { XDG_STATE_HOME: folder, ...(await pretendNode(folder, { version: '18.20.8' })) };
+});
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+const node = (...args: string[]) => spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' });
+
+describe('with a Node.js that is too old', () => {
+  it('the command says so, and exits with 3', () => {
+    const { status, stdout, stderr } = node(bin, 'list');
+    expect({ status, stdout }).toEqual({ status: 3, stdout: '' });
+    expect(stderr).toMatch(new RegExp(`^error: ${message.source}\nhint: Install .*\n$`));
+  });
+
+  it('the command prints the error as JSON', () => {
+    const { status, stdout, stderr } = node(bin, 'list', '--json');
+    expect({ status, stderr }).toEqual({ status: 3, stderr: '' });
+    expect(JSON.parse(stdout).error).toMatchObject({
+      code: 'NODE_UNSUPPORTED',
+      message: expect.stringMatching(message),
+      details: { version: '18.20.8' },
+    });
+  });
+
+  it('the command still prints its version', () => {
+    expect(node(bin, '--version')).toMatchObject({ status: 0, stdout: `${require('../../package.json').version}\n` });
+  });
+
+  it.each([
+    ...['', '/vitest', '/vitest/global-setup', '/node-test', '/global-setup'].map((at) => `import('devcluster${at}')`),
+    ...['', '/global-setup'].map((at) => `require('devcluster${at}')`),
+  ])('%s fails with the same error', (load) => {
+    const { stdout } = node('-e', `(async () => ${load})().catch((e) => console.log(e.code, e.message))`);
+    expect(stdout).toMatch(new RegExp(`^NODE_UNSUPPORTED ${message.source}\nHint: Install`));
+  });
+});
+
+describe('what old versions read before the check', () => {
+  const modules = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => /^(chunks\/)?[^/]+\.js$/.test(name))
+    .map((name) => join('dist', name));
+
+  it.each([
+    ['node8', ['bin/devcluster.js', 'bin/node-version.js', 'dist/fixture.cjs', 'dist/version-check.cjs']],
+    ['node12.17', modules],
+  ])('has no syntax that %s lacks', async (target, files) => {
+    for (const file of files) {
+      const source = readFileSync(join(root, file), 'utf8');
+      const options = {
+        minifyWhitespace: true,
+        supported: { 'dynamic-import': true, 'template-literal': true, hashbang: true },
+      };
+      const [old, current] = await Promise.all([transform(source, { ...options, target }), transform(source, options)]);
+      expect(old.code === current.code, file).toBe(true);
+    }
+  });
+
+  it('imports no built-in module that they may lack', async () => {
+    const options = { absWorkingDir: root, outdir: folder, format: 'esm', write: false, metafile: true } as const;
+    const { metafile } = await build({ ...options, entryPoints: modules });
+    const imported = Object.values(metafile.outputs)
+      .flatMap(({ imports }) => imports)
+      .filter(({ kind, path }) => kind === 'import-statement' && !path.startsWith('.'));
+    expect(new Set(imported.map(({ path }) => path))).toEqual(new Set(['module', 'vitest']));
+  });
+});
+
+it.each([
+  ['9.11.2', false],
+  ['20.9.0', false],
+  ['20.17.0', true],
+  ['21.7.3', false],
+  ['22.1.0', false],
+  ['22.2.0', true],
+  ['100.0.0', true],
+])('Node.js %s is in ^20.17 || >=22.2: %s', (version, supported) => {
+  const { unsupportedNode } = require('../../bin/node-version.js');
+  expect(unsupportedNode('^20.17 || >=22.2', version) === undefined).toBe(supported);
+});
