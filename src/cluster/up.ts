@@ -14,7 +14,7 @@ import { comparePlans, refuseConflicts, refuseOtherData } from './changes.ts';
 import { chooseRuntimeAndEngine, realComponents } from './choose.ts';
 import type { ClusterContext } from './context.ts';
 import { withCredentials } from './credentials.ts';
-import { insteadOfDocker } from './fall-back.ts';
+import { canFallBack, insteadOfDocker } from './fall-back.ts';
 import { pullImages } from './images.ts';
 import { keptOn } from './kept-on.ts';
 import { withClusterLock } from './lock.ts';
@@ -256,7 +256,7 @@ async function removeNodes(runtime: Runtime, plan: ClusterPlan, names: readonly 
 
 /**
  * Reserves ports and addresses for the cluster where it was chosen to run. If `auto` chose Docker but its engine has no
- * place, without Docker.
+ * place or no working image, without Docker.
  */
 async function findPlaces(
   context: ClusterContext,
@@ -268,7 +268,7 @@ async function findPlaces(
   try {
     return { record, runtime, places: await reserve(runtime, record, lives) };
   } catch (error) {
-    const instead = lives || record.site || record.hasData ? undefined : insteadOfDocker(record, error);
+    const instead = canFallBack(record, lives) ? insteadOfDocker(record, error) : undefined;
     if (!instead || context.signal.aborted) throw error;
     context.progress.note(instead.explanation);
     await runtime
@@ -283,20 +283,18 @@ async function findPlaces(
  * An existing cluster keeps its ports and addresses. If somebody else has them now, it gets others only if it was
  * removed except for its data, or was never ready: then nobody uses the old ones.
  */
-async function reserve(
-  runtime: Runtime,
-  { name, config, engine, site, leftPlaces = [], phase }: ClusterRecord,
-  lives: boolean,
-): Promise<Site> {
+async function reserve(runtime: Runtime, record: ClusterRecord, lives: boolean): Promise<Site> {
+  const { name, config, engine, site, leftPlaces = [], phase } = record;
+  const request = { ...siteRequest(config, engine), canFallBack: canFallBack(record, lives) };
   try {
     const known = site && { ...site, nodes: [...site.nodes, ...leftPlaces] };
-    return await runtime.reserve(siteRequest(config, engine), known);
+    return await runtime.reserve(request, known);
   } catch (error) {
     const taken = error instanceof DevclusterError && error.kind === 'conflict';
     const begun = lives && phase === 'creating';
     if ((lives && !begun) || !site || !taken) throw error;
     if (begun) await runtime.remove(name, { keepData: true });
-    return runtime.reserve(siteRequest(config, engine));
+    return runtime.reserve(request);
   }
 }
 

@@ -48,6 +48,8 @@ export interface Site {
    * otherwise Docker publishes them.
    */
   forwarded?: boolean;
+  /** In Docker, the image of devcluster's own servers that the cluster got last. */
+  image?: string;
   /** The image set that suits the engine, if the configuration doesn't name one. */
   imageSet?: ImageSetName;
   /** Real programs found on this machine, for the components that use them in `process`. */

@@ -13,8 +13,10 @@ import type { EngineFacts } from '../../runtime/docker/engine/client.ts';
 import { describeEndpoint, isLocal } from '../../runtime/docker/engine/endpoint.ts';
 import { type Engine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
+import { statePaths } from '../../runtime/paths.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { attempt, type Check, type Finding } from './check.ts';
+import { checkNodeImage } from './node-image.ts';
 
 export interface DockerDoctorInput {
   env: Readonly<Record<string, string | undefined>>;
@@ -103,6 +105,7 @@ export async function checkDocker(input: DockerDoctorInput): Promise<Check[]> {
   const made = await Promise.all([
     attempt('docker-machine', async () => machine(info, traits)),
     attempt('docker-ports', async () => ports((await engine.machine()).sharesNetwork)),
+    attempt('docker-image', () => checkNodeImage(engine, facts, statePaths(input.env))),
     attempt('docker-memory', async () => memory(info)),
     attempt('docker-disk', () => disk(engine, info)),
     attempt('docker-proxy', async () => proxies(info)),

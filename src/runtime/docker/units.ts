@@ -7,7 +7,7 @@ import type { StatePaths } from '../paths.ts';
 import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './containers.ts';
 import type { Engine } from './engine/engine.ts';
 import { startError } from './engine/errors.ts';
-import { ensureEmbeddedImage } from './images/embedded-image.ts';
+import { ensureEmbeddedImage, type ImageOptions } from './images/embedded-image.ts';
 import { type Holder, startContainer } from './lifecycle.ts';
 import { bringPrograms } from './programs.ts';
 import { readSecrets } from './secrets.ts';
@@ -42,9 +42,13 @@ export function createUnits(engine: Engine, paths: StatePaths, progress = silent
   };
 }
 
-export function embeddedImage(units: Units): Promise<string> {
-  const { engine, progress } = units;
-  units.image ??= engine.facts().then((facts) => engine.with((docker) => ensureEmbeddedImage(docker, facts, progress)));
+export function embeddedImage(
+  units: Units,
+  cluster: Pick<ImageOptions, 'existing' | 'canFallBack'> = {},
+): Promise<string> {
+  const { engine, paths, progress } = units;
+  const options = { ...cluster, paths, progress };
+  units.image ??= engine.facts().then((facts) => engine.with((docker) => ensureEmbeddedImage(docker, facts, options)));
   return units.image;
 }
 
@@ -52,7 +56,7 @@ export async function contextOf(units: Units, plan: ClusterPlan): Promise<Contai
   const cluster = units.paths.cluster(plan.name);
   return {
     plan,
-    embeddedImage: await embeddedImage(units),
+    embeddedImage: await embeddedImage(units, { existing: { name: plan.name } }),
     engineSocket: (await units.engine.machine()).socketPath,
     folder: cluster.folder,
     secrets: await readSecrets(cluster.secretsDir),

@@ -8,6 +8,8 @@ export type TarEntry = { path: string; mode?: number; uid?: number } & (
   /** A file on this machine. */
   | { source: string; size: number }
   | { linkTo: string }
+  /** The path of an earlier entry. */
+  | { hardLinkTo: string }
   | { folder: true }
 );
 
@@ -41,7 +43,8 @@ async function write(archive: Pack, entries: readonly TarEntry[]): Promise<void>
     else if ('linkTo' in entry) {
       archive.entry({ ...header, type: 'symlink', linkname: entry.linkTo });
       folders.add(path);
-    } else if ('content' in entry) archive.entry(header, entry.content);
+    } else if ('hardLinkTo' in entry) archive.entry({ ...header, type: 'link', linkname: entry.hardLinkTo.slice(1) });
+    else if ('content' in entry) archive.entry(header, entry.content);
     else await pipeline(createReadStream(entry.source), archive.entry({ ...header, size: entry.size }));
   }
   archive.finalize();

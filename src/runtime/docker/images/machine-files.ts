@@ -2,10 +2,12 @@ import { execFile } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { DevclusterError } from '../../../support/errors.ts';
 import type { TarEntry } from '../engine/archive.ts';
+import { librariesOf } from './libraries.ts';
+import { nodeDataFiles } from './node-data.ts';
 
 /**
  * What command tasks and COMMAND checks may expect besides Node.js and a shell, if this machine has it. Only small
@@ -22,11 +24,8 @@ const tools = `sh bash dash
   .trim()
   .split(/\s+/);
 
-const folders = ['/usr/local/bin', '/usr/bin', '/bin', '/usr/sbin', '/sbin'];
-
-/** Libraries that programs load at runtime, and their data. */
-const extras = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
-const certificates = '/etc/ssl/certs/ca-certificates.crt';
+/** The trusted certificates, and the loader's index of libraries, by which it finds those outside of its own folders. */
+const systemFiles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/ld.so.cache'];
 
 const texts: Readonly<Record<string, string>> = {
   '/etc/passwd':
@@ -35,50 +34,75 @@ const texts: Readonly<Record<string, string>> = {
   '/etc/nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\n',
 };
 
+/** The parts of a machine that go into an image. */
+export interface Machine {
+  /** The real path of Node.js. */
+  node: string;
+  /** The macros that it was compiled with. */
+  defines: readonly string[];
+  /** Where to look for the tools. */
+  folders: readonly string[];
+}
+
+function thisMachine(): Machine {
+  return {
+    node: process.execPath,
+    defines: process.config.target_defaults?.defines ?? [],
+    folders: ['/usr/local/bin', '/usr/bin', '/bin', '/usr/sbin', '/sbin'],
+  };
+}
+
 /**
- * The files that an image takes from this machine: the running Node.js, a shell and small tools, and all libraries that
- * they need.
+ * The files that an image takes from this machine: the running Node.js, a shell and small tools, and all libraries and
+ * data that they need.
  * @param places the paths in the image for Node.js, and for the port forwarder's Perl if this machine has it: without
  *   its modules, so it isn't meant for tasks
  * @throws DevclusterError missing
  */
-export async function machineFiles(places: { node: string; perl: string }): Promise<TarEntry[]> {
-  const found = tools.flatMap(findProgram);
-  const perl = findProgram('perl');
-  if (!found.some(({ name }) => name === 'sh'))
+export async function machineFiles(
+  places: { node: string; perl: string },
+  machine = thisMachine(),
+): Promise<TarEntry[]> {
+  const find = (name: string, path: string) => findProgram(name, machine.folders).map((source) => ({ source, path }));
+  const others = [...tools.flatMap((name) => find(name, `/usr/bin/${name}`)), ...find('perl', places.perl)];
+  if (!others.some(({ path }) => path === '/usr/bin/sh'))
     throw new DevclusterError('missing', 'NO_SHELL', 'This machine has no shell to put into an image', {
       hint: 'Use --runtime process.',
     });
-  const libraries = await librariesOf([process.execPath, ...[...found, ...perl].map(({ path }) => path)]);
-  const file = (path: string, source: string, mode: number): TarEntry => ({
-    path,
-    source,
-    size: statSync(source).size,
-    mode,
-  });
-  const node = await withoutSymbols(process.execPath);
-  return linkTwins([
+  const libraries = await librariesOf([{ source: machine.node, path: places.node }, ...others]);
+  const sources = libraries.files.map(({ source }) => source);
+  const data = [...systemFiles.filter(existsSync), ...nodeDataFiles(machine.defines, sources)];
+  const node = await withoutSymbols(machine.node);
+  return withoutCopies([
     { path: '/bin', linkTo: 'usr/bin' },
     { path: '/sbin', linkTo: 'usr/sbin' },
     { path: '/tmp', folder: true, mode: 0o1777 },
     { path: '/var/tmp', folder: true, mode: 0o1777 },
-    { path: '/root', folder: true, mode: 0o700 },
+    // Tasks of other users need the libraries of a Node.js that is installed there.
+    { path: '/root', folder: true, mode: 0o711 },
     { path: '/run', folder: true },
     { path: '/usr/sbin', folder: true },
     ...Object.entries(texts).map(([path, text]): TarEntry => ({ path, content: Buffer.from(text) })),
-    ...(existsSync(certificates) ? [file(certificates, certificates, 0o644)] : []),
-    ...libraries.map((path) => file(path, path, 0o755)),
-    ...found.map(({ name, path }) => file(`/usr/bin/${name}`, path, 0o755)),
-    ...perl.map(({ path }) => file(places.perl, path, 0o755)),
-    node ? { path: places.node, content: node, mode: 0o755 } : file(places.node, process.execPath, 0o755),
+    ...libraries.folders.map((path): TarEntry => ({ path, folder: true })),
+    ...data.map((path) => file(path, path, 0o644)),
+    ...[...libraries.files, ...others].map(({ path, source }) => file(path, source, 0o755)),
+    node ? { path: places.node, content: node, mode: 0o755 } : file(places.node, machine.node, 0o755),
   ]);
 }
 
+function file(path: string, source: string, mode: number): TarEntry {
+  return { path, source, size: statSync(source).size, mode };
+}
+
+/** A smaller Node.js has its code in a shared library. */
+const worthStripping = 32 << 20;
+
 /**
  * Removes the debug symbols, an eighth of Node.js. Returns bytes, since a killed process would leave a file behind.
- * @returns undefined where there is no `strip`
+ * @returns undefined where there is no `strip`, or little to remove
  */
 async function withoutSymbols(program: string): Promise<Buffer | undefined> {
+  if (statSync(program).size < worthStripping) return undefined;
   const scratch = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
   try {
     const copy = join(scratch, 'program');
@@ -91,22 +115,30 @@ async function withoutSymbols(program: string): Promise<Buffer | undefined> {
   }
 }
 
-/** Includes a file with several names only once, such as `sh` and `dash`, or a library in `/lib` and `/usr/lib`. */
-function linkTwins(entries: readonly TarEntry[]): TarEntry[] {
-  const places = new Map<string, string>();
-  return entries.map((entry) => {
-    if (!('source' in entry)) return entry;
-    const source = realpathSync(entry.source);
-    const twin = places.get(source);
-    if (twin !== undefined) return { path: entry.path, linkTo: twin };
-    places.set(source, entry.path);
-    return entry;
+/**
+ * Keeps the first entry of each path, and stores a file with several names once, such as `sh` and `dash`, or coreutils
+ * that are one program. Other names are hard links: Ubuntu's coreutils refuse to run through a symbolic link.
+ */
+function withoutCopies(entries: readonly TarEntry[]): TarEntry[] {
+  const paths = new Set<string>();
+  const stored = new Map<string, string>();
+  return entries.flatMap((entry): TarEntry[] => {
+    if (paths.has(entry.path)) return [];
+    paths.add(entry.path);
+    if (!('source' in entry)) return [entry];
+    const { dev, ino } = statSync(entry.source, { bigint: true });
+    const first = stored.get(`${dev} ${ino}`);
+    // Unpacking a link sets the mode of the file.
+    if (first !== undefined) return [{ path: entry.path, hardLinkTo: first, mode: entry.mode ?? 0o644 }];
+    stored.set(`${dev} ${ino}`, entry.path);
+    return [entry];
   });
 }
 
-function findProgram(name: string): { name: string; path: string }[] {
+/** @returns its real path, if there is such a program */
+function findProgram(name: string, folders: readonly string[]): string[] {
   const path = folders.map((folder) => join(folder, name)).find((candidate) => isProgram(candidate));
-  return path === undefined ? [] : [{ name, path: realpathSync(path) }];
+  return path === undefined ? [] : [realpathSync(path)];
 }
 
 function isProgram(path: string): boolean {
@@ -116,38 +148,4 @@ function isProgram(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-/** The shared libraries and the loader of programs, by the paths at which programs expect them. */
-async function librariesOf(programs: readonly string[]): Promise<string[]> {
-  const all = [...new Set(programs)];
-  const outputs = await Promise.all(
-    Array.from({ length: Math.ceil(all.length / atOnce) }, (_, i) => askLdd(all.slice(i * atOnce, (i + 1) * atOnce))),
-  );
-  const paths = new Set<string>();
-  for (const line of outputs.join('\n').split('\n')) {
-    const path = /^\s+(?:\S+ => )?(\/\S+) \(0x/.exec(line)?.[1];
-    if (path && existsSync(path)) paths.add(path);
-  }
-  const libc = [...paths].find((path) => basename(path).startsWith('libc.so'));
-  for (const name of libc ? extras : []) {
-    const path = join(dirname(libc!), name);
-    if (existsSync(path)) paths.add(path);
-  }
-  if (paths.size === 0)
-    throw new DevclusterError('missing', 'NO_LDD', "`ldd` can't list the libraries that Node.js needs", {
-      hint: 'Use --runtime process.',
-    });
-  return [...paths].sort();
-}
-
-/** How many programs to pass to each `ldd`, which examines them one by one; several in parallel use all cores. */
-const atOnce = 32;
-
-/** `ldd` fails if a script or a static program is among them; its output about the others is still valid. */
-async function askLdd(programs: readonly string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)('ldd', programs, { maxBuffer: 16 << 20 }).catch(
-    (error: { stdout?: string }) => ({ stdout: error.stdout ?? '' }),
-  );
-  return stdout;
 }

@@ -1,0 +1,49 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type Docker from 'dockerode';
+import { packageRoot } from '../../../support/package-root.ts';
+import { packArchive, type TarEntry } from '../engine/archive.ts';
+import { filesLabel, type ImageSource, imageLabel, inImage, type NodeImage } from './embedded-image.ts';
+import { machineFiles } from './machine-files.ts';
+
+/**
+ * Builds an image of the nodes, without checking it.
+ * @throws DevclusterError missing when this machine lacks what the image needs; the engine's errors
+ */
+export async function buildImage(docker: Docker, name: string, { source, own, files }: NodeImage): Promise<void> {
+  if (source.kind === 'machine') {
+    const [repo = '', tag = ''] = name.split(':');
+    const archive = packArchive([...(await machineFiles(inImage)), ...own]);
+    const changes = `LABEL ${imageLabel} ${filesLabel}=${files}`;
+    return untilDone(docker, await docker.importImage(archive as never, { repo, tag, changes }));
+  }
+  const context: TarEntry[] = [
+    { path: '/Dockerfile', content: Buffer.from(`${dockerfileOf(source)}LABEL ${filesLabel}=${files}\n`) },
+    // Code caches only fit this machine's Node.js.
+    ...own.filter(({ path }) => !path.endsWith('.cache')),
+  ];
+  await untilDone(docker, await docker.buildImage(packArchive(context) as never, { t: name, forcerm: true }));
+}
+
+function dockerfileOf({ kind, base }: ImageSource & { base: string }): string {
+  if (kind === 'earlier') return `FROM ${base}\nCOPY opt /opt\n`;
+  return readFileSync(join(packageRoot(), 'templates', 'docker', 'Dockerfile'), 'utf8').replace('BASE_IMAGE', base);
+}
+
+function untilDone(docker: Docker, stream: NodeJS.ReadableStream): Promise<void> {
+  return new Promise((resolve, reject) => {
+    docker.modem.followProgress(stream, (error: Error | null, output: ProgressLine[]) => {
+      const failed = output?.find((line) => line?.errorDetail || line?.error);
+      if (error) reject(error);
+      else if (failed)
+        reject(Object.assign(new Error(failed.errorDetail?.message ?? failed.error), { statusCode: 500 }));
+      else resolve();
+    });
+  });
+}
+
+/** Newer engines only have the error in the detail. */
+interface ProgressLine {
+  error?: string;
+  errorDetail?: { message?: string };
+}

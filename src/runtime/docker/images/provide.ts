@@ -1,0 +1,140 @@
+import { randomBytes } from 'node:crypto';
+import type Docker from 'dockerode';
+import { DevclusterError, messageOf } from '../../../support/errors.ts';
+import { withLock } from '../../../support/lock.ts';
+import { containersOf } from '../containers-of.ts';
+import type { EngineFacts } from '../engine/client.ts';
+import { engineMessage, unlessStatus } from '../engine/errors.ts';
+import { buildImage } from './build.ts';
+import { checkImage, type ImageFailure } from './check.ts';
+import {
+  filesLabel,
+  hasImage,
+  type ImageOptions,
+  imageFrom,
+  type NodeImage,
+  officialSource,
+} from './embedded-image.ts';
+import { failureFile, readFailure, writeFailure } from './failed-checks.ts';
+
+interface Builder extends ImageOptions {
+  docker: Docker;
+  facts: EngineFacts;
+}
+
+/**
+ * Builds the preferred image. If that of this machine's programs doesn't work, an existing cluster keeps the Node.js of
+ * its last image; otherwise the image is based on Node.js' own, unless the cluster can run as local processes.
+ * @returns the reference of an image that has passed the check
+ * @throws DevclusterError
+ */
+export async function provideImage(
+  docker: Docker,
+  facts: EngineFacts,
+  preferred: NodeImage,
+  options: ImageOptions,
+): Promise<string> {
+  const builder = { ...options, docker, facts };
+  if (preferred.source.kind !== 'machine') return provideOfficial(builder, preferred);
+  const reason = await buildOnce(builder, preferred);
+  if (reason === undefined) return preferred.reference;
+  const problem = describeUnusable(reason);
+  if (options.canFallBack)
+    throw new DevclusterError('missing', 'IMAGE_UNUSABLE', problem, {
+      hint: `With --runtime docker, nodes are based on ${officialSource.base}.`,
+    });
+  const last = await lastWorkingImage(builder, preferred);
+  options.progress.warn(
+    `${problem}; ${last ? 'the cluster keeps its last working one' : `using ${officialSource.base}`}`,
+  );
+  return last ?? provideOfficial(builder, imageFrom(officialSource, preferred));
+}
+
+/** A sentence about the image of this machine's programs, which has failed its check for this reason. */
+export function describeUnusable(reason: string): string {
+  return `An image with this machine's Node.js ${process.versions.node} can't run devcluster: ${reason}`;
+}
+
+async function provideOfficial(builder: Builder, image: NodeImage): Promise<string> {
+  const reason = await buildOnce(builder, image);
+  if (reason === undefined) return image.reference;
+  const file = failureFile(builder.paths, builder.facts, image.reference);
+  const { base } = officialSource;
+  throw new DevclusterError('missing', 'IMAGE_UNUSABLE', `An image based on ${base} can't run devcluster: ${reason}`, {
+    hint: `Update it with 'docker pull ${base}', remove ${file} if it exists, and try again${otherWay(builder)}.`,
+  });
+}
+
+function otherWay({ existing }: Builder): string {
+  return existing ? '' : ', or use --runtime process';
+}
+
+/** The cluster's last image; if that has another build of devcluster, one with its Node.js and this build. */
+async function lastWorkingImage(builder: Builder, preferred: NodeImage): Promise<string | undefined> {
+  const { docker, existing } = builder;
+  if (!existing) return undefined;
+  const reference = (await imageOfContainers(builder, existing.name)) ?? existing.image;
+  const found = reference && (await unlessStatus(docker.getImage(reference).inspect(), 404));
+  if (!found) return undefined;
+  if (found.Config.Labels?.[filesLabel] === preferred.files) return reference;
+  const updated = imageFrom({ kind: 'earlier', base: found.Id }, preferred);
+  return (await buildOnce(builder, updated)) === undefined ? updated.reference : undefined;
+}
+
+async function imageOfContainers({ docker, paths }: Builder, cluster: string): Promise<string | undefined> {
+  const { folder } = paths.cluster(cluster);
+  const containers = (await containersOf(docker, cluster)).filter((container) => container.folder === folder);
+  return containers.find(({ kind }) => kind === 'node' || kind === 'holder')?.image;
+}
+
+/**
+ * Builds and checks an image, unless the result is known.
+ * @returns why it can't run devcluster; undefined if the engine has it now
+ */
+function buildOnce(builder: Builder, image: NodeImage): Promise<string | undefined> {
+  const { docker, facts, paths } = builder;
+  const file = failureFile(paths, facts, image.reference);
+  const build = async () => {
+    if (await hasImage(docker, image.reference)) return undefined;
+    const known = await readFailure(file);
+    if (known !== undefined) return known;
+    const failure = await buildAndCheck(builder, image);
+    if (failure?.permanent) await writeFailure(file, failure.reason);
+    return failure?.reason;
+  };
+  const lock = { patienceMs: 10 * 60_000, holder: `building the image, pid ${process.pid}` };
+  return withLock(paths.locksDir, `image ${image.reference}`, build, lock);
+}
+
+/** The image has a temporary name until it has passed, so that no other command uses it before. */
+async function buildAndCheck(builder: Builder, image: NodeImage): Promise<ImageFailure | undefined> {
+  const { docker, progress } = builder;
+  const unchecked = `${image.reference}-unchecked-${randomBytes(4).toString('hex')}`;
+  if (image.source.kind === 'official')
+    progress.note(`Building the image of the nodes on ${image.source.base}, which takes a while the first time`);
+  try {
+    await buildImage(docker, unchecked, image);
+  } catch (error) {
+    if (image.source.kind === 'official') throw noBaseImage(builder, error);
+    if (error instanceof DevclusterError) return { reason: messageOf(error), permanent: true };
+    throw error;
+  }
+  try {
+    const failure = await checkImage(docker, unchecked);
+    const [repo = '', tag = ''] = image.reference.split(':');
+    if (!failure) await docker.getImage(unchecked).tag({ repo, tag });
+    return failure;
+  } finally {
+    await unlessStatus(docker.getImage(unchecked).remove(), 404, 409);
+  }
+}
+
+function noBaseImage(builder: Builder, cause: unknown): DevclusterError {
+  const { base } = officialSource;
+  return new DevclusterError(
+    'missing',
+    'NO_BASE_IMAGE',
+    `The image of devcluster can't be built on ${base}: ${engineMessage(cause)}`,
+    { hint: `Fetch it with 'docker pull ${base}'${otherWay(builder)}.`, cause },
+  );
+}
