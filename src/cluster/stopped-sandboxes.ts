@@ -37,7 +37,7 @@ export async function stoppedSandboxes(context: ClusterContext, name: string, no
   const workDir = join(node.site.dataDir, 'mesos-agent');
   const running = (await findTaskRecords(workDir)).filter(({ record }) => !record.end && isAlive(record.leader));
   const ended: string[] = [];
-  for await (const directory of findSandboxes(workDir))
+  for await (const directory of findSandboxes(workDir, signal))
     if (!running.some(({ sandbox }) => `${sandbox}/`.startsWith(`${directory}/`))) ended.push(directory);
   const sizes = new Map<string, number>();
   for (const batch of batchesOf(ended, signal))

@@ -15,12 +15,18 @@ interface Pruned extends PrunedClusters {
   sandboxes?: { name: string; count: number; bytes: number; failures: string[] }[];
 }
 
+interface Outcome extends Pruned {
+  /** Whether sandboxes were skipped, or left for lack of consent. */
+  isAnyLeft?: boolean;
+}
+
 /**
  * `prune`: removes what crashed commands and tests left behind and the sandboxes of ended tasks, after asking;
  * `prune --test`: removes clusters of tests whose process has ended, without asking.
  */
 export async function run(context: CommandContext): Promise<number> {
-  const result: Pruned = context.options.test === true ? await pruneTests(context) : await pruneLeftovers(context);
+  const { isAnyLeft, ...result }: Outcome =
+    context.options.test === true ? await pruneTests(context) : await pruneLeftovers(context);
   const { removed, failed, keptData, sandboxes = [] } = result;
   for (const { name, reason } of failed) context.progress.warn(`'${name}' was not removed: ${reason}`);
   const kept = keptData ? ` The data of ${keptData.join(', ')} is kept for the next \`up\`.` : '';
@@ -30,8 +36,10 @@ export async function run(context: CommandContext): Promise<number> {
     ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${kept}`] : []),
     ...sandboxes.filter(({ count }) => count > 0).map((each) => `Removed ${amountOf(each)} from ${each.name}.`),
   ];
-  context.output.result(result, lines.join('\n') || 'Nothing was removed.');
-  return failed.length + failures.length > 0 ? exitCodes.unexpected : exitCodes.ok;
+  const hasFailed = failed.length + failures.length > 0;
+  const nothing = isAnyLeft || hasFailed ? 'Nothing was removed.' : 'There was nothing to remove.';
+  context.output.result(result, lines.join('\n') || nothing);
+  return hasFailed ? exitCodes.unexpected : exitCodes.ok;
 }
 
 async function pruneTests(context: CommandContext): Promise<PrunedClusters> {
@@ -41,7 +49,7 @@ async function pruneTests(context: CommandContext): Promise<PrunedClusters> {
   return pruneOwned(clusterContext(context), ({ id }) => id === owner);
 }
 
-async function pruneLeftovers(context: CommandContext): Promise<Pruned> {
+async function pruneLeftovers(context: CommandContext): Promise<Outcome> {
   const clusters = clusterContext(context);
   const remnants = await findRemnants(clusters);
   const names = remnants.map(({ name }) => name);
@@ -49,11 +57,11 @@ async function pruneLeftovers(context: CommandContext): Promise<Pruned> {
   for (const cluster of all) noteSkipped(context, cluster);
   const found = all.filter(({ count }) => count > 0);
   const lines = [...remnants.map(describeRemnant), ...found.map(describeSandboxes)];
-  if (lines.length === 0) return { removed: [], failed: [] };
+  if (lines.length === 0) return { removed: [], failed: [], isAnyLeft: all.some(({ skipped }) => skipped.length > 0) };
   // Nearly every cluster has ended tasks, and scripts count on success unless there are remnants.
   if (remnants.length === 0 && !context.globals.yes && !canAsk(context)) {
     for (const line of [...lines, '`devcluster prune --yes` removes them.']) context.progress.note(line);
-    return { removed: [], failed: [] };
+    return { removed: [], failed: [], isAnyLeft: true };
   }
   await confirm(context, `Remove ${remnants.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);
   const result = await pruneRemnants(context, remnants);

@@ -5,9 +5,10 @@
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
-import { readdir, readFile, realpath } from 'node:fs/promises';
+import { readFile, realpath } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
-import { messageOf } from '../../support/errors.ts';
+import { setImmediate } from 'node:timers/promises';
+import { messageOf, valueOr } from '../../support/errors.ts';
 
 /** How many paths to pass to one program. */
 const batchSize = 200;
@@ -30,16 +31,22 @@ function run([program = '', ...args]: readonly string[], signal: AbortSignal) {
   });
 }
 
-/** All sandboxes in a work folder, under any id of the agent. */
-export async function* findSandboxes(workDir: string): AsyncIterable<string> {
-  for (const agent of await foldersIn(join(workDir, 'slaves')))
-    for (const framework of await foldersIn(join(agent, 'frameworks')))
-      for (const executor of await foldersIn(join(framework, 'executors')))
-        yield* await foldersIn(join(executor, 'runs'));
+/**
+ * All sandboxes in a work folder, under any id of the agent. There may be more than 100,000, for which asynchronous calls
+ * take minutes on a busy machine; so they are synchronous, with a turn of the event loop between batches.
+ */
+export async function* findSandboxes(workDir: string, signal: AbortSignal): AsyncIterable<string> {
+  for (const agent of foldersIn(join(workDir, 'slaves')))
+    for (const framework of foldersIn(join(agent, 'frameworks'))) {
+      for (const batch of batchesOf(foldersIn(join(framework, 'executors')), signal)) {
+        for (const executor of batch) yield* foldersIn(join(executor, 'runs'));
+        await setImmediate();
+      }
+    }
 }
 
-async function foldersIn(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+function foldersIn(folder: string): string[] {
+  const entries = valueOr(() => readdirSync(folder, { withFileTypes: true }), []);
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(folder, name));
 }
 

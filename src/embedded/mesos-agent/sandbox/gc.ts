@@ -1,4 +1,5 @@
-import { lstat, lutimes, statfs } from 'node:fs/promises';
+import { lstatSync } from 'node:fs';
+import { lutimes, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Budgets, type EndedSandboxes, megabyte } from '../../../protocols/budgets.ts';
 import {
@@ -9,6 +10,7 @@ import {
   removeSandboxes,
 } from '../../../protocols/mesos/ended-sandboxes.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
+import { valueOr } from '../../../support/errors.ts';
 import { createLimiter, type Limiter } from '../../../support/limiter.ts';
 import type { Logger } from '../../../support/logger.ts';
 import { bytesOf, type EndedSandbox, graceMs, surplusOf } from './retention.ts';
@@ -153,9 +155,8 @@ function scheduleNext(gc: Collector, decidedAt: number): void {
 /** Adds the sandboxes on the disk that aren't in use. */
 async function scan(gc: Collector): Promise<void> {
   const found: EndedSandbox[] = [];
-  for await (const directory of findSandboxes(gc.workDir)) {
-    gc.closing.signal.throwIfAborted();
-    const stats = gc.ended.has(directory) ? undefined : await lstat(directory).catch(() => undefined);
+  for await (const directory of findSandboxes(gc.workDir, gc.closing.signal)) {
+    const stats = gc.ended.has(directory) ? undefined : valueOr(() => lstatSync(directory), undefined);
     if (stats) found.push({ directory, endedAt: Math.min(stats.mtimeMs, gc.clock.now()) });
   }
   const inUse = gc.inUse();
