@@ -21,13 +21,20 @@ const countOf = (kind: Kind, instances: number) => (kind === 'data' ? Math.min(i
 const canChange = (kind: Kind) => (kind === 'data' ? isWhole : isUp);
 const has = (kind: Kind) => (known: Known) => canChange(kind)(known) && known.runs.has(idOf(kind));
 
-export async function deploy(known: Known, user: User, kind: Kind, instances: number): Promise<void> {
+/** Writes the next version of an app. @returns its file, and what runs once that is deployed */
+export async function definitionOf(known: Known, user: User, kind: Kind, instances: number) {
   const version = ++known.changes;
   const id = idOf(kind);
   const app = { ...small, id, cmd: idle, instances: countOf(kind, instances), env: { VERSION: `${version}` } };
-  await user.does('deploy', await write(user, `${kind}-${version}.json`, { ...app, ...details[kind] }));
+  const file = await write(user, `${kind}-${version}.json`, { ...app, ...details[kind] });
   const firstRow = known.runs.get(id)?.firstRow ?? version;
-  known.runs.set(id, { version, instances: app.instances, ...(kind === 'data' && { firstRow }) });
+  return { file, id, run: { version, instances: app.instances, ...(kind === 'data' && { firstRow }) } };
+}
+
+export async function deploy(known: Known, user: User, kind: Kind, instances: number): Promise<void> {
+  const { file, id, run } = await definitionOf(known, user, kind, instances);
+  await user.does('deploy', file);
+  known.runs.set(id, run);
 }
 
 const kind = fc.constantFrom(...kinds);

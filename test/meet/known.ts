@@ -24,9 +24,18 @@ export interface Known {
   changes: number;
   /** What each agent offers. */
   cpus: number;
+  /** The number of the network that the laptop is in. */
+  network: number;
 }
 
-export const newCluster = (): Known => ({ runs: new Map(), away: undefined, stopped: false, changes: 0, cpus: 4 });
+export const newCluster = (): Known => ({
+  runs: new Map(),
+  away: undefined,
+  stopped: false,
+  changes: 0,
+  cpus: 4,
+  network: 0,
+});
 
 export type Step = fc.AsyncCommand<Known, User>;
 

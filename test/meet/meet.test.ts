@@ -1,57 +1,48 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { deploy, kinds } from './apps.ts';
-import { addEntry } from './catalog.ts';
-import { deployGroup } from './groups.ts';
-import { newCluster, type Step } from './known.ts';
-import { deployPod } from './pods.ts';
-import { seesEverything } from './sights.ts';
+import { test } from 'vitest';
+import { skipped } from '../support/skipped.ts';
+import { goingThrough, laptopConditions } from './conditions.ts';
+import { playDay } from './day.ts';
+import type { Step } from './known.ts';
+import { whyNoLaptop } from './laptop.ts';
 import { steps } from './steps.ts';
-import { createUser } from './user.ts';
+import type { Machine } from './user.ts';
 
 const seconds = Number(process.env.DEVCLUSTER_MEET_SECONDS ?? 0);
 const firstSeed = Number(process.env.DEVCLUSTER_MEET_SEED ?? 1);
-const runtime = process.env.DEVCLUSTER_MEET_RUNTIME ?? 'process';
+const inDocker = process.env.DEVCLUSTER_MEET_RUNTIME === 'docker';
 
-/** The tests play some short days, which have steps of all kinds; `npm run meet` plays others for as long as one wants. */
-const shortDays = [8, 24, 86];
-const stepsADay = seconds > 0 ? 24 : 8;
+const missing = inDocker ? "the Docker engine is outside of the tests' namespaces" : whyNoLaptop();
+const noLaptop = skipped(missing === undefined, 'a lost network and a full disk', missing ?? '');
+
 /** For finding the shortest list of steps that still fails. */
 const shrinkMs = 1200_000;
 
-async function playDay(commands: Iterable<Step>): Promise<void> {
-  const user = await createUser(runtime);
-  const known = newCluster();
-  try {
-    await user.does('up', '--no-samples');
-    const all = [
-      ...kinds.map((kind) => deploy(known, user, kind, 2)),
-      deployGroup(known, user, 2),
-      deployPod(known, user, 1),
-      addEntry(known, user),
-    ];
-    for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;
-    await fc.asyncModelRun(() => ({ model: known, real: user }), commands);
-    if (!known.stopped) await seesEverything(known, user);
-  } finally {
-    await user.does('down');
-    const left = user.place.leftovers();
-    await user.place.close();
-    expect(left, 'processes after down').toEqual([]);
-  }
+async function playAtRandom(machine: Machine, seed: number, choice: fc.Arbitrary<Step>[], maxCommands: number) {
+  const day = fc.asyncProperty(fc.commands(choice, { maxCommands, size: 'max' }), (all) => playDay(machine, all));
+  await fc.assert(day, { seed, numRuns: 1, unbiased: true, skipAllAfterTimeLimit: shrinkMs });
 }
 
-test('whatever a user does, and whichever node is lost meanwhile, the cluster has all that it was given', async () => {
-  for (const seed of seconds > 0 ? seedsFor(seconds) : shortDays) {
-    const day = fc.asyncProperty(fc.commands(steps, { maxCommands: stepsADay, size: 'max' }), playDay);
-    await fc.assert(day, { seed, numRuns: 1, unbiased: true, skipAllAfterTimeLimit: shrinkMs });
-  }
-}, 0);
+const title = 'whatever a user does, and whichever node is lost meanwhile, the cluster has all that it was given';
 
-function* seedsFor(seconds: number): Iterable<number> {
-  const end = performance.now() + seconds * 1000;
-  for (let seed = firstSeed; performance.now() < end; seed++) {
-    process.stdout.write(`seed ${seed}\n`);
-    yield seed;
-  }
+if (seconds > 0)
+  test(title, { timeout: 0 }, async () => {
+    const machine = inDocker ? 'docker' : noLaptop ? 'process' : 'laptop';
+    const choice = noLaptop ? steps : [...steps, ...Array(12).fill(laptopConditions)];
+    const end = performance.now() + seconds * 1000;
+    for (let seed = firstSeed; performance.now() < end; seed++) {
+      process.stdout.write(`seed ${seed}\n`);
+      await playAtRandom(machine, seed, choice, 24);
+    }
+  });
+else {
+  // These short days have steps of all kinds.
+  test.each([8, 24, 86])(`${title}: seed %i`, { timeout: 0 }, (seed) => playAtRandom('process', seed, steps, 8));
+
+  test.skipIf(noLaptop)('a cluster recovers by itself from a lost network and a full disk', { timeout: 0 }, () =>
+    playDay('laptop', [
+      goingThrough('no network, then another one', 'the leaders stay'),
+      goingThrough('no inodes', 'Marathon abdicates'),
+    ]),
+  );
 }

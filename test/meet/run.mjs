@@ -1,5 +1,6 @@
 // npm run meet [-- --minutes N] [--seed N] [--docker]: a user's days at random, with nodes lost in the middle of what
-// they do. A failure prints its seed and the shortest list of steps that still fails.
+// they do; as root, also with a lost network and a full disk (conditions.ts).
+// A failure prints its seed and the shortest list of steps that still fails.
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';

@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import type { Component } from '../../src/protocols/components.ts';
 import { sleep } from '../../src/support/retry.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
 import type { Status } from '../integration/observe.ts';
+import { createLaptop, type Laptop } from './laptop.ts';
 
 /** Commands whose usual time limit is too short for a machine with ten times too much to do. */
 const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 'restart-app', 'remove']);
@@ -9,15 +11,23 @@ const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 're
 /** Ends a wait that is in vain. What takes too long for people, runs by hand tell. */
 const limitMs = 150_000;
 
+/** Where the nodes run: a runtime on this machine, or processes in namespaces of their own. */
+export type Machine = 'process' | 'docker' | 'laptop';
+
 /** A user with a cluster of their own, who works with commands and sees only what everybody sees. */
 export interface User {
   readonly place: Workplace;
+  readonly laptop: Laptop | undefined;
   /** Prints what has been done, if the run is by hand. */
   notes(text: string): void;
   /** Runs a command that has to succeed. */
   does(...args: string[]): Promise<Result>;
   /** Runs a command that has to end with that code. */
   fails(code: number, ...args: string[]): Promise<Result>;
+  /** Runs a command that may fail, but not by an error that devcluster doesn't know. */
+  tries(...args: string[]): Promise<Result>;
+  /** @returns the body of the response */
+  request(method: string, url: string): Promise<string>;
   /** Asks the service whose address `env` prints under that name. */
   asks<T>(variable: string, path: string): Promise<T>;
   status(): Promise<Status>;
@@ -27,11 +37,15 @@ export interface User {
   sees(what: string, complaint: () => Promise<string | undefined>): Promise<void>;
 }
 
-export async function createUser(runtime: string): Promise<User> {
-  const place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: runtime, DEVCLUSTER_ENGINE: 'embedded' } });
+export async function createUser(machine: Machine): Promise<User> {
+  const laptop = machine === 'laptop' ? createLaptop() : undefined;
+  const env = { DEVCLUSTER_RUNTIME: machine === 'docker' ? 'docker' : 'process', DEVCLUSTER_ENGINE: 'embedded' };
+  const place = await createWorkplace({ env, prefix: laptop?.prefix ?? [] });
+  await laptop?.do('setUp', { disk: place.stateHome, scratch: join(place.folder, 'etc') });
   const status = () => place.json<Status>('status');
   const user: User = {
     place,
+    laptop,
     status,
     notes(text) {
       if (process.env.DEVCLUSTER_MEET_SECONDS) process.stdout.write(`  ${text}\n`);
@@ -42,10 +56,18 @@ export async function createUser(runtime: string): Promise<User> {
       if (result.code === code) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}${result.stderr}`);
     },
+    async tries(...args) {
+      const result = await place.run(...args);
+      if (!/^\s+at .*:\d+:\d+\)?$/m.test(result.stderr)) return result;
+      throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);
+    },
+    async request(method, url) {
+      if (laptop) return laptop.do('request', { method, url });
+      return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
+    },
     async asks<T>(variable: string, path: string) {
       const services = await place.json<Record<string, string>>('env');
-      const answer = await fetch(`${services[variable]}${path}`, { signal: AbortSignal.timeout(10_000) });
-      return (await answer.json()) as T;
+      return JSON.parse(await user.request('GET', `${services[variable]}${path}`)) as T;
     },
     async nodeThatLeads(component) {
       const { nodes } = await status();

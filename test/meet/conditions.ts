@@ -1,0 +1,162 @@
+import { execFileSync } from 'node:child_process';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect } from 'vitest';
+import { sleep } from '../../src/support/retry.ts';
+import { observe } from '../integration/observe.ts';
+import { definitionOf, deploy } from './apps.ts';
+import { isWhole, type Known, most, type Step, step } from './known.ts';
+import type { Laptop } from './laptop.ts';
+import { seesEverything } from './sights.ts';
+import type { User } from './user.ts';
+
+/** What happens to a laptop for a while. When it is over, the cluster has to recover without any command. */
+
+/** Addresses for documentation (RFC 5737), which only exist on the laptop. */
+const nameserverOf = (network: number) => `192.0.2.${1 + (network % 250)}`;
+const answerOf = (network: number) => `198.51.100.${1 + (network % 250)}`;
+const outsideName = 'www.example.test';
+
+/** Connects the laptop to its current network, whose nameserver has answers of its own. */
+export async function joinNetwork({ network }: Known, laptop: Laptop): Promise<void> {
+  await laptop.do('connect', { address: nameserverOf(network), answer: answerOf(network) });
+  await laptop.do('setResolvConf', { nameservers: [nameserverOf(network)] });
+}
+
+/** Begins a condition. @returns what ends it */
+type Condition = (known: Known, laptop: Laptop, user: User) => Promise<() => Promise<unknown>>;
+
+const withNameservers =
+  (nameservers: (known: Known) => string[] | undefined): Condition =>
+  async (known, laptop) => {
+    const listed = nameservers(known);
+    await laptop.do('setResolvConf', listed ? { nameservers: listed } : {});
+    return () => joinNetwork(known, laptop);
+  };
+
+const withFullDisk =
+  (what: 'bytes' | 'inodes'): Condition =>
+  async (_known, laptop) => {
+    await laptop.do('fillDisk', { what });
+    return () => laptop.do('freeDisk', {});
+  };
+
+export const conditions = {
+  async 'no network, then another one'(known, laptop) {
+    await laptop.do('disconnect', {});
+    known.network++;
+    return () => joinNetwork(known, laptop);
+  },
+  'an unreachable IPv6 nameserver first': withNameservers(({ network }) => ['2001:db8::53', nameserverOf(network)]),
+  'no resolv.conf': withNameservers(() => undefined),
+  'a full disk': withFullDisk('bytes'),
+  'no inodes': withFullDisk('inodes'),
+  async 'no file descriptors on the node that leads Marathon'(_known, _laptop, user) {
+    const pid = await hostThatLeads(user, 'marathon');
+    const prlimit = (...args: string[]) => execFileSync('prlimit', [`--pid=${pid}`, ...args], { encoding: 'utf8' });
+    const before = prlimit('--nofile', '--output=SOFT', '--noheadings').trim();
+    prlimit('--nofile=16:');
+    return async () => prlimit(`--nofile=${before}:`);
+  },
+} satisfies Record<string, Condition>;
+
+/** Finds the leader while all is well. @returns what makes another one lead */
+type LeaderChange = (user: User) => Promise<() => Promise<unknown>>;
+
+/** Longer than the sessions of masters and Marathon, and than ZooKeeper's own election timeout. */
+const freezeMs = 4000;
+
+const freezing =
+  (component: string): LeaderChange =>
+  async (user) => {
+    const pid = await hostThatLeads(user, component);
+    return async () => {
+      process.kill(pid, 'SIGSTOP');
+      await sleep(freezeMs);
+      process.kill(pid, 'SIGCONT');
+    };
+  };
+
+/** They need no command, which might fail in the condition. */
+export const leaderChanges = {
+  'the leaders stay': async () => async () => {},
+  async 'Marathon abdicates'(user) {
+    const { MARATHON_URL } = await user.place.json<Record<string, string>>('env');
+    // Without file descriptors it can't be asked.
+    return () => user.request('DELETE', `${MARATHON_URL}/v2/leader`).catch(() => {});
+  },
+  'the leading master freezes': freezing('mesos-master'),
+  "ZooKeeper's leader freezes": freezing('zookeeper'),
+} satisfies Record<string, LeaderChange>;
+
+async function hostThatLeads({ place }: User, component: string): Promise<number> {
+  const name = await observe(place).leader(component);
+  const { nodes } = await observe(place).status();
+  return nodes.find((node) => node.name === name)!.services[0]!.pid!;
+}
+
+export function goingThrough(condition: keyof typeof conditions, change: keyof typeof leaderChanges): Step {
+  return step(`${condition}, while ${change}`, isWhole, async (known, user) => {
+    const laptop = user.laptop!;
+    await seesRunning(user);
+    const hosts = await observe(user.place).hosts();
+    const changeLeader = await leaderChanges[change](user);
+    const { file, id, run } = await definitionOf(known, user, 'checked', most);
+    const end = await conditions[condition](known, laptop, user);
+    let isDeployed: boolean;
+    try {
+      const [deployed] = await Promise.all([user.tries('deploy', file, '--timeout', '8'), changeLeader()]);
+      const [status, lookup] = await Promise.all([user.tries('status'), user.tries('dns', outsideName)]);
+      isDeployed = deployed.code === 0;
+      if (condition === 'an unreachable IPv6 nameserver first')
+        expect(lookup.stdout).toContain(answerOf(known.network));
+      if (condition === 'a full disk' || condition === 'no inodes')
+        for (const { stdout, stderr } of isDeployed ? [status] : [status, deployed])
+          expect(stdout + stderr).toMatch(/\bdisk\b/i);
+    } finally {
+      await end();
+    }
+    await seesNoUncaughtError(user, laptop);
+    await seesRunning(user);
+    await deploy(known, user, 'plain', most);
+    // A deployment that was reported as failed may go on.
+    const { app } = await user.asks<{ app?: { env: { VERSION: string } } }>('MARATHON_URL', `/v2/apps${id}`);
+    if (isDeployed || app?.env.VERSION === `${run.version}`) known.runs.set(id, run);
+    await seesEverything(known, user);
+    await seesNames(known, user);
+    await seesNoUncaughtError(user, laptop);
+    // On a full disk, the log may lack the error.
+    expect(await observe(user.place).hosts(), 'the processes of the nodes').toEqual(hosts);
+  });
+}
+
+const keysOf = <Key extends string>(table: Record<Key, unknown>) => fc.constantFrom(...(Object.keys(table) as Key[]));
+
+export const laptopConditions: fc.Arbitrary<Step> = fc
+  .tuple(keysOf(conditions), keysOf(leaderChanges))
+  .map(([condition, change]) => goingThrough(condition, change));
+
+function seesRunning(user: User): Promise<void> {
+  return user.sees('the cluster is whole', async () => {
+    const { state } = await user.status();
+    return state === 'running' ? undefined : (await user.place.run('status')).stdout;
+  });
+}
+
+/** A task resolves names of the current network, and of the cluster. */
+function seesNames({ network }: Known, user: User): Promise<void> {
+  return user.sees('names in a task', async () => {
+    const lookups = `getent hosts ${outsideName} && getent hosts leader.mesos`;
+    const { stdout } = await user.does('exec', '/plain/app', '--', 'sh', '-c', lookups);
+    return stdout.startsWith(`${answerOf(network)} `) ? undefined : `${stdout} instead of ${answerOf(network)}`;
+  });
+}
+
+async function seesNoUncaughtError({ place }: User, laptop: Laptop): Promise<void> {
+  const nodes = laptop.pathOf(join(place.stateHome, 'devcluster', place.cluster, 'nodes'));
+  for (const node of await readdir(nodes)) {
+    const log = await readFile(join(nodes, node, 'logs', 'host.log'), 'utf8');
+    expect(log.match(/unhandled (error|rejection).*(\n\s+at .*)*/)?.[0], `the log of ${node}`).toBeUndefined();
+  }
+}

@@ -1,0 +1,35 @@
+import fc from 'fast-check';
+import { expect } from 'vitest';
+import { deploy, kinds } from './apps.ts';
+import { addEntry } from './catalog.ts';
+import { joinNetwork } from './conditions.ts';
+import { deployGroup } from './groups.ts';
+import { newCluster, type Step } from './known.ts';
+import { deployPod } from './pods.ts';
+import { seesEverything } from './sights.ts';
+import { createUser, type Machine } from './user.ts';
+
+/** Creates a cluster with apps of all kinds, takes the steps, and removes it. */
+export async function playDay(machine: Machine, commands: Iterable<Step>): Promise<void> {
+  const user = await createUser(machine);
+  const known = newCluster();
+  try {
+    if (user.laptop) await joinNetwork(known, user.laptop);
+    await user.does('up', '--no-samples');
+    const all = [
+      ...kinds.map((kind) => deploy(known, user, kind, 2)),
+      deployGroup(known, user, 2),
+      deployPod(known, user, 1),
+      addEntry(known, user),
+    ];
+    for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;
+    await fc.asyncModelRun(() => ({ model: known, real: user }), commands);
+    if (!known.stopped) await seesEverything(known, user);
+  } finally {
+    await user.does('down');
+    const left = user.place.leftovers();
+    await user.place.close();
+    await user.laptop?.close();
+    expect(left, 'processes after down').toEqual([]);
+  }
+}
