@@ -22,7 +22,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
   return withClusterLock(
     records.paths,
     name,
-    { doing: 'devcluster down', ...options, signal: context.signal },
+    { doing: 'devcluster down', wait: options.wait, signal: context.signal, freesSpace: !options.keepData },
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
       const isListed = (await records.names()).includes(name);

@@ -1,5 +1,6 @@
+import { readdir } from 'node:fs/promises';
 import type { StatePaths } from '../runtime/paths.ts';
-import { DevclusterError } from '../support/errors.ts';
+import { DevclusterError, systemCode } from '../support/errors.ts';
 import { withLock } from '../support/lock.ts';
 import { stateError } from './record.ts';
 
@@ -9,6 +10,8 @@ export interface LockOptions {
   /** Wait until it is free instead of failing at once. */
   wait: boolean;
   signal?: AbortSignal | undefined;
+  /** The work frees space, so it runs without the lock if the disk is too full for one and nobody holds any. */
+  freesSpace?: boolean;
 }
 
 /** How long `--wait` waits for one command. */
@@ -37,6 +40,8 @@ export async function withClusterLock<T>(
     });
   } catch (error) {
     if (held) throw error;
+    const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '');
+    if (isFull && options.freesSpace && (await readdir(paths.locksDir).catch(() => [])).length === 0) return work();
     if (!(error instanceof DevclusterError) || error.code !== 'LOCK_HELD') throw stateError(error, paths.root);
     const { holder } = error.details as { holder?: string };
     throw new DevclusterError(

@@ -104,6 +104,6 @@ async function volumesOf(
 }
 
 async function isIdle({ records }: ClusterContext, name: string): Promise<boolean> {
-  const options = { doing: 'devcluster prune', wait: false };
+  const options = { doing: 'devcluster prune', wait: false, freesSpace: true };
   return withClusterLock(records.paths, name, options, async () => true).catch(() => false);
 }

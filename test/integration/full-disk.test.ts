@@ -80,4 +80,12 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     await expectRecovery();
     await expect.poll(() => appOf('new'), slowly).toMatchObject({ tasksRunning: 1, env: { A: '1' } });
   });
+
+  it('removes a cluster when there is no inode left for its lock', async () => {
+    const other = ['-c', 'other'];
+    await place.json('up', ...other, '--nodes', '1', '--only', 'zookeeper');
+    disk.fill('inodes');
+    expect(await place.json('down', ...other)).toEqual({ name: 'other', removed: true });
+    expect((await place.run('status', ...other)).code).toBe(5);
+  });
 });
