@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { readdir, readFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { sleep } from '../../src/support/retry.ts';
 import { observe } from '../integration/observe.ts';
+import { watchUncaught } from '../support/uncaught.ts';
 import { definitionOf, deploy } from './apps.ts';
 import { isWhole, type Known, most, type Step, step } from './known.ts';
 import type { Laptop } from './laptop.ts';
@@ -14,14 +15,14 @@ import type { User } from './user.ts';
 /** What happens to a laptop for a while. When it is over, the cluster has to recover without any command. */
 
 /** Addresses for documentation (RFC 5737), which only exist on the laptop. */
-const nameserverOf = (network: number) => `192.0.2.${1 + (network % 250)}`;
-const answerOf = (network: number) => `198.51.100.${1 + (network % 250)}`;
+const nameserverOf = (network: number) => `192.0.2.${1 + network}`;
+const answerOf = (network: number) => `198.51.100.${1 + network}`;
 const outsideName = 'www.example.test';
 
 /** Connects the laptop to its current network, whose nameserver has answers of its own. */
 export async function joinNetwork({ network }: Known, laptop: Laptop): Promise<void> {
-  await laptop.do('connect', { address: nameserverOf(network), answer: answerOf(network) });
-  await laptop.do('setResolvConf', { nameservers: [nameserverOf(network)] });
+  await laptop.network.serve({ [nameserverOf(network)]: answerOf(network) });
+  laptop.network.setNameservers(nameserverOf(network));
 }
 
 /** Begins a condition. @returns what ends it */
@@ -31,26 +32,26 @@ const withNameservers =
   (nameservers: (known: Known) => string[] | undefined): Condition =>
   async (known, laptop) => {
     const listed = nameservers(known);
-    await laptop.do('setResolvConf', listed ? { nameservers: listed } : {});
-    return () => joinNetwork(known, laptop);
+    if (listed) laptop.network.setNameservers(...listed);
+    else await rm(join(laptop.network.etc, 'resolv.conf'));
+    return async () => laptop.network.setNameservers(nameserverOf(known.network));
   };
 
 const withFullDisk =
-  (what: 'bytes' | 'inodes'): Condition =>
+  (what: 'space' | 'inodes'): Condition =>
   async (_known, laptop) => {
-    await laptop.do('fillDisk', { what });
-    return () => laptop.do('freeDisk', {});
+    laptop.disk.fill(what);
+    return async () => laptop.disk.free();
   };
 
 export const conditions = {
   async 'no network, then another one'(known, laptop) {
-    await laptop.do('disconnect', {});
-    known.network++;
+    await laptop.run('ip', 'address', 'del', `${nameserverOf(known.network++)}/32`, 'dev', 'lo');
     return () => joinNetwork(known, laptop);
   },
   'an unreachable IPv6 nameserver first': withNameservers(({ network }) => ['2001:db8::53', nameserverOf(network)]),
   'no resolv.conf': withNameservers(() => undefined),
-  'a full disk': withFullDisk('bytes'),
+  'a full disk': withFullDisk('space'),
   'no inodes': withFullDisk('inodes'),
   async 'no file descriptors on the node that leads Marathon'(_known, _laptop, user) {
     const pid = await hostThatLeads(user, 'marathon');
@@ -117,7 +118,7 @@ export function goingThrough(condition: keyof typeof conditions, change: keyof t
     } finally {
       await end();
     }
-    await seesNoUncaughtError(user, laptop);
+    seesNoUncaughtError(laptop);
     await seesRunning(user);
     await deploy(known, user, 'plain', most);
     // A deployment that was reported as failed may go on.
@@ -125,7 +126,7 @@ export function goingThrough(condition: keyof typeof conditions, change: keyof t
     if (isDeployed || app?.env.VERSION === `${run.version}`) known.runs.set(id, run);
     await seesEverything(known, user);
     await seesNames(known, user);
-    await seesNoUncaughtError(user, laptop);
+    seesNoUncaughtError(laptop);
     // On a full disk, the log may lack the error.
     expect(await observe(user.place).hosts(), 'the processes of the nodes').toEqual(hosts);
   });
@@ -153,10 +154,6 @@ function seesNames({ network }: Known, user: User): Promise<void> {
   });
 }
 
-async function seesNoUncaughtError({ place }: User, laptop: Laptop): Promise<void> {
-  const nodes = laptop.pathOf(join(place.stateHome, 'devcluster', place.cluster, 'nodes'));
-  for (const node of await readdir(nodes)) {
-    const log = await readFile(join(nodes, node, 'logs', 'host.log'), 'utf8');
-    expect(log.match(/unhandled (error|rejection).*(\n\s+at .*)*/)?.[0], `the log of ${node}`).toBeUndefined();
-  }
+function seesNoUncaughtError({ disk }: Laptop): void {
+  watchUncaught(() => [disk.outside]).close();
 }

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
+import { processesNaming } from '../integration/devcluster.ts';
 import { deploy, kinds } from './apps.ts';
 import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
@@ -27,9 +28,8 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
     if (!known.stopped) await seesEverything(known, user);
   } finally {
     await user.does('down');
-    const left = user.place.leftovers();
-    await user.place.close();
-    await user.laptop?.close();
+    const left = processesNaming(`${user.place.environment.XDG_STATE_HOME}/devcluster`);
+    await user.place.close().finally(() => user.laptop?.close());
     expect(left, 'processes after down').toEqual([]);
   }
 }

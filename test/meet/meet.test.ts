@@ -4,7 +4,7 @@ import { skipped } from '../support/skipped.ts';
 import { goingThrough, laptopConditions } from './conditions.ts';
 import { playDay } from './day.ts';
 import type { Step } from './known.ts';
-import { whyNoLaptop } from './laptop.ts';
+import { canHaveLaptop } from './laptop.ts';
 import { steps } from './steps.ts';
 import type { Machine } from './user.ts';
 
@@ -12,8 +12,8 @@ const seconds = Number(process.env.DEVCLUSTER_MEET_SECONDS ?? 0);
 const firstSeed = Number(process.env.DEVCLUSTER_MEET_SEED ?? 1);
 const inDocker = process.env.DEVCLUSTER_MEET_RUNTIME === 'docker';
 
-const missing = inDocker ? "the Docker engine is outside of the tests' namespaces" : whyNoLaptop();
-const noLaptop = skipped(missing === undefined, 'a lost network and a full disk', missing ?? '');
+const needs = 'they need nodes as processes, root on Linux, util-linux and iproute2';
+const noLaptop = skipped(!inDocker && canHaveLaptop(), 'a lost network and a full disk', needs);
 
 /** For finding the shortest list of steps that still fails. */
 const shrinkMs = 1200_000;

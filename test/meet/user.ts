@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import type { Component } from '../../src/protocols/components.ts';
 import { sleep } from '../../src/support/retry.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
@@ -10,6 +9,9 @@ const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 're
 
 /** Ends a wait that is in vain. What takes too long for people, runs by hand tell. */
 const limitMs = 150_000;
+
+const printResponse = `fetch(process.argv[2], { method: process.argv[1], signal: AbortSignal.timeout(10_000) })
+  .then((response) => response.text()).then(console.log)`;
 
 /** Where the nodes run: a runtime on this machine, or processes in namespaces of their own. */
 export type Machine = 'process' | 'docker' | 'laptop';
@@ -38,10 +40,13 @@ export interface User {
 }
 
 export async function createUser(machine: Machine): Promise<User> {
-  const laptop = machine === 'laptop' ? createLaptop() : undefined;
-  const env = { DEVCLUSTER_RUNTIME: machine === 'docker' ? 'docker' : 'process', DEVCLUSTER_ENGINE: 'embedded' };
+  const laptop = machine === 'laptop' ? await createLaptop() : undefined;
+  const env = {
+    DEVCLUSTER_RUNTIME: machine === 'docker' ? 'docker' : 'process',
+    DEVCLUSTER_ENGINE: 'embedded',
+    ...(laptop && { XDG_STATE_HOME: laptop.disk.path }),
+  };
   const place = await createWorkplace({ env, prefix: laptop?.prefix ?? [] });
-  await laptop?.do('setUp', { disk: place.stateHome, scratch: join(place.folder, 'etc') });
   const status = () => place.json<Status>('status');
   const user: User = {
     place,
@@ -62,7 +67,7 @@ export async function createUser(machine: Machine): Promise<User> {
       throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);
     },
     async request(method, url) {
-      if (laptop) return laptop.do('request', { method, url });
+      if (laptop) return laptop.run(process.execPath, '-e', printResponse, method, url);
       return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
     },
     async asks<T>(variable: string, path: string) {

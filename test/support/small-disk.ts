@@ -8,10 +8,11 @@ import { enterView } from '../../src/support/file-view.ts';
 import { skipped } from './skipped.ts';
 
 const unshare = [...(process.getuid?.() === 0 ? [] : ['--map-root-user']), '--mount', '/bin/sh', '-c'];
-const mount = 'mount -t tmpfs -o size=8m,nr_inodes=1000 tmpfs "$0"';
+const mount = (megabytes: number, inodes: number) =>
+  `mount -t tmpfs -o size=${megabytes}m,nr_inodes=${inodes} tmpfs "$0"`;
 
 export const noSmallDisk = skipped(
-  spawnSync('unshare', [...unshare, mount, tmpdir()]).status === 0,
+  spawnSync('unshare', [...unshare, mount(1, 10), tmpdir()]).status === 0,
   'a full disk',
   'this system refuses mount namespaces',
 );
@@ -21,6 +22,8 @@ export interface SmallDisk {
   /** Its path for commands that run with `prefix`. */
   path: string;
   prefix: string[];
+  /** A process in its namespace. */
+  pid: number;
   /** Its path for this process. */
   outside: string;
   fill(what: 'space' | 'inodes'): void;
@@ -28,9 +31,15 @@ export interface SmallDisk {
   close(): Promise<void>;
 }
 
-export async function openSmallDisk(): Promise<SmallDisk> {
+/** `enter` is a prefix that enters the namespaces to begin with. */
+export async function openSmallDisk({
+  enter = [] as readonly string[],
+  megabytes = 8,
+  inodes = 1000,
+} = {}): Promise<SmallDisk> {
   const path = mkdtempSync(join(tmpdir(), 'devcluster-disk-'));
-  const holder = spawn('unshare', [...unshare, `${mount} && echo mounted && read -r _`, path]);
+  const [program, ...args] = [...enter, 'unshare', ...unshare];
+  const holder = spawn(program!, [...args, `${mount(megabytes, inodes)} && echo mounted && read -r _`, path]);
   await once(holder.stdout, 'data');
   const outside = `/proc/${holder.pid}/root${path}`;
   const filler = join(outside, 'filler');
@@ -38,6 +47,7 @@ export async function openSmallDisk(): Promise<SmallDisk> {
   return {
     path,
     outside,
+    pid: holder.pid!,
     prefix: enterView(holder.pid!, path),
     fill(what) {
       mkdirSync(filler, { recursive: true });
