@@ -3,6 +3,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemCode } from '../../../support/errors.ts';
+import { makeFolder as makeWithParents } from '../../../support/files.ts';
 
 /**
  * The path of a sandbox, as in the real agent:
@@ -62,7 +63,8 @@ export async function createNested(executorDirectory: string, containerId: strin
 
 /** The sandbox itself is private to its user; its parent folders aren't. */
 async function makeFolder(parent: string, directory: string): Promise<void> {
-  await mkdir(parent, { recursive: true });
+  // Node's own `recursive` reports a disk without inodes as ENOENT.
+  await makeWithParents(parent, 0o777);
   await mkdir(directory, { mode: 0o750 }).catch((error) => {
     if (systemCode(error) !== 'EEXIST') throw error;
   });
