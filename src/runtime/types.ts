@@ -74,6 +74,8 @@ export interface SiteRequest {
   subnet?: string | undefined;
   /** Components that run as the real program; a runtime of local processes must find it on this machine. */
   programs?: readonly ProgramRequest[] | undefined;
+  /** Whether the cluster gets another runtime if this one fails here, so that this one needn't try slower ways. */
+  canFallBack?: boolean;
 }
 
 export interface ProgramRequest {

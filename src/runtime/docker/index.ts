@@ -112,11 +112,12 @@ async function reserve(
 ): Promise<Site> {
   // Builds the image in parallel with reserving addresses and ports, and always waits for its end, since it would leave
   // files behind.
-  const image = embeddedImage(units);
+  const existing = known && { name: request.cluster, image: known.image };
+  const image = embeddedImage(units, { existing, canFallBack: request.canFallBack });
   const paths = units.paths.cluster(request.cluster);
   const site = reserveInDocker(units.engine, request, known, { paths, claimsFolder, standardPorts });
   await settleAll<unknown>([site, image]);
-  return site;
+  return { ...(await site), image: await image };
 }
 
 async function pullImages(
