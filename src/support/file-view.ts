@@ -98,7 +98,8 @@ export function enterView(pid: number, directory: string): string[] {
     if (!isForeign('mnt')) return [];
     const user = isForeign('user') ? ['--user', '--preserve-credentials'] : [];
     const inside = ['/bin/sh', '-c', 'cd "$0" && unset OLDPWD && exec "$@"', directory];
-    return ['/usr/bin/nsenter', '--target', String(pid), ...user, '--mount', ...inside];
+    // Without --root, entering a mount namespace leaves a chroot.
+    return ['/usr/bin/nsenter', '--target', String(pid), ...user, '--mount', '--root', ...inside];
   } catch {
     return [];
   }

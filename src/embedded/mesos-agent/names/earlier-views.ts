@@ -51,7 +51,7 @@ export async function renewEarlierViews(
     for (const file of files) {
       if (!isAlive(leader) || !isInView(leader.pid, sandbox) || isMounted(leader.pid, file)) continue;
       const mount = ['mount', '--bind', file.source, file.target];
-      await promisify(execFile)('nsenter', ['--target', String(leader.pid), '--mount', ...asUser, ...mount], {
+      await promisify(execFile)('nsenter', ['--target', String(leader.pid), '--mount', '--root', ...asUser, ...mount], {
         env: { PATH: path },
       });
     }
