@@ -1,10 +1,9 @@
 // Draws the picture in docs/development/architecture.md: the folders of src/, and what imports what.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const source = fileURLToPath(new URL('../src/', import.meta.url));
-const page = fileURLToPath(new URL('../docs/development/architecture.md', import.meta.url));
 
 /** The page with the picture as it should be now. */
 export function withPicture(text) {
@@ -70,5 +69,3 @@ function arrows(pairs) {
     .map((pair) => `  ${pair.map(idOf).join(' --> ')}`)
     .sort();
 }
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) writeFileSync(page, withPicture(readFileSync(page, 'utf8')));

@@ -1,5 +1,5 @@
 // Prints what others rely on in a working tree: the names of commands, options, settings, variables, exports and
-// fields. `npm run --silent surface -- FOLDER` records it for a release, and
+// fields. `node scripts/surface.mjs FOLDER` records it for a release, and
 // test/unit/scripts/surface.test.ts says what has gone since.
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';

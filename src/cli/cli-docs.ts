@@ -5,7 +5,7 @@ import { type ArgumentSpec, type CommandSpec, commandGroups, type OptionSpec } f
 export function commandReference(commands: readonly CommandSpec[]): string {
   return `# The command line
 
-Generated from the table of commands by \`npm run cli-docs\`; \`devcluster help COMMAND\` says the same.
+Generated from the table of commands by \`npm run generate\`; \`devcluster help COMMAND\` says the same.
 
 Progress goes to stderr, results to stdout. With \`--json\` stdout is one JSON document, or one line per event of a stream;
 errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal there are no questions.

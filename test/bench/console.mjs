@@ -1,4 +1,4 @@
-// npm run bench:console: the console's page with 1,000 apps and 2,000 tasks, in Chromium. Marathon's answers are made up
+// npm run bench console: the console's page with 1,000 apps and 2,000 tasks, in Chromium. Marathon's answers are made up
 // here, so that only the page is measured; it has to be built. BENCH_APPS changes the number of apps.
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,4 +1,4 @@
-// npm run bench:docker [-- runs]: the Docker runtime against what the engine needs for the same containers, and against
+// npm run bench docker [-- runs]: the Docker runtime against what the engine needs for the same containers, and against
 // docker-compose; the port forwarder against the engine's own proxies. Nothing here passes or fails; figures are for
 // people to compare. Needs root, to look at the containers' processes.
 import { execFileSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-// npm run bench:fixture [-- runs]: how long tests wait for clusters. Medians; nothing here passes or fails.
+// npm run bench fixture [-- runs]: how long tests wait for clusters. Medians; nothing here passes or fails.
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// npm run bench:real [-- runs [set]]: the real engine in Docker, on the images of a set, or without one on images that
+// npm run bench real [-- runs [set]]: the real engine in Docker, on the images of a set, or without one on images that
 // stand in for the real ones (ZooKeeper is the real one), against the same containers started by the engine's API alone.
 // Nothing here passes or fails; figures are for people to compare, as ratios within one run.
 import { execFileSync } from 'node:child_process';

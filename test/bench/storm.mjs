@@ -1,4 +1,4 @@
-// npm run storm [-- --minutes 5 --clusters 6 --no-real]: clusters at work on a machine that has no time for them.
+// npm run bench storm [-- --minutes 5 --clusters 6 --no-real]: clusters at work on a machine that has no time for them.
 // Beside them short Node.js processes are started without end and files are written with fsync, as builds and installs
 // do. A real ZooKeeper with the same ticks goes through the same, as the yardstick. Ends by itself, whatever happens.
 import { spawn } from 'node:child_process';

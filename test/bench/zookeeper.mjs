@@ -1,4 +1,4 @@
-// npm run bench:zookeeper: the embedded ensemble of three beside the real one, same client, same settings, same run.
+// npm run bench zookeeper: the embedded ensemble of three beside the real one, same client, same settings, same run.
 // They take turns, round by round, so that whatever else the machine does concerns both; medians of the rounds.
 // Words on the command line choose parts: forceSync=no, forceSync=yes, sessions, memory, failover, and embedded (without
 // the real one).

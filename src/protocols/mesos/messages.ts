@@ -1,4 +1,4 @@
-// Written by `npm run mesos-types` from schema-table.ts; change that, not this.
+// Written by `npm run generate` from schema-table.ts; change that, not this.
 
 export type SchedulerCall = {
   framework_id?: FrameworkID;

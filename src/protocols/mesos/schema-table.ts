@@ -1,7 +1,7 @@
 /**
  * The messages of the Mesos v1 APIs as facts, as far as devcluster's servers use them: one line a message (continued by
  * indented lines), its fields as `name:number`, then a mark (`!` required, `*` repeated, `+` repeated and read as an empty
- * list when absent, `%` map from string), the type, and `=default` where the protocol declares one. `npm run mesos-types`
+ * list when absent, `%` map from string), the type, and `=default` where the protocol declares one. `npm run generate`
  * makes the types of it. Source: include/mesos/v1/mesos.proto and the scheduler.proto, executor.proto, master.proto and
  * agent.proto below it, of Apache Mesos. The driver of libmesos numbers the fields of Subscribe in its own way, as
  * include/mesos/scheduler has it: that is `v0`. `internal` are the drivers' other messages, of src/messages/messages.proto.

@@ -11,7 +11,7 @@ export function schemaTypes(): string {
     for (const { type } of fields.values())
       if (type.kind === 'enum' && !type.values.name.endsWith('.Event.Type')) enums.set(type.values.name, type.values);
   return [
-    '// Written by `npm run mesos-types` from schema-table.ts; change that, not this.\n',
+    '// Written by `npm run generate` from schema-table.ts; change that, not this.\n',
     ...messages.map((message) => (message.name.endsWith('.Event') ? eventUnion(message) : declaration(message))),
     ...[...enums.values()].map(({ name, numbers }) => union(name, [...numbers.keys()].map(quote))),
     '',

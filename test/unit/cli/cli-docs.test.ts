@@ -1,15 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { commandReference } from '../../../src/cli/cli-docs.ts';
 import { commands } from '../../../src/cli/commands.ts';
 import { parseArguments } from '../../../src/cli/parse.ts';
-
-describe('docs/cli.md', () => {
-  it('is current: else run `npm run cli-docs`', () => {
-    const written = readFileSync(new URL('../../../docs/cli.md', import.meta.url), 'utf8');
-    expect(written).toBe(commandReference(commands));
-  });
-});
 
 describe('help', () => {
   it('fits a terminal of 80 columns, but for lines to be copied', () => {

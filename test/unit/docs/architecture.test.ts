@@ -5,12 +5,6 @@ const page = new URL('../../../docs/development/architecture.md', import.meta.ur
 const text = readFileSync(page, 'utf8');
 
 describe('docs/development/architecture.md', () => {
-  it('has a current picture: else run `npm run map`', async () => {
-    const script = new URL('../../../scripts/map.mjs', import.meta.url);
-    const { withPicture }: { withPicture: (text: string) => string } = await import(script.href);
-    expect(text).toBe(withPicture(text));
-  });
-
   it('names functions that are in the files beside them', () => {
     const named = [...text.matchAll(/\]\(((?:\.\.\/){2}src\/[^)]+)\)((?:,? `\w+`)*)/g)].flatMap(
       ([, path = '', names = '']) => [...names.matchAll(/\w+/g)].map(([name]) => ({ path, name })),

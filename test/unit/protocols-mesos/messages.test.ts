@@ -3,13 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromJson, JsonFormError, parseJsonBody } from '../../../src/protocols/mesos/json-form.ts';
 import { fromProtobuf, ProtobufError, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
-import { schemaTypes } from '../../../src/protocols/mesos/schema-types.ts';
 import type { SchedulerCall, TaskInfo } from '../../../src/protocols/mesos/types.ts';
-
-it('messages.ts is what `npm run mesos-types` writes', () => {
-  const file = new URL('../../../src/protocols/mesos/messages.ts', import.meta.url);
-  expect(readFileSync(file, 'utf8')).toBe(schemaTypes());
-});
 
 describe('the JSON form of a message', () => {
   it('fills in the defaults that the protocol declares', () => {

@@ -1,0 +1,36 @@
+// npm run check: format, lint, types, import rules, unused exports and generated files.
+// npm run check:changed: the first four, for what differs from the last commit.
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { root, runSteps } from './steps.mjs';
+
+const typesOf = (folder, name) => `tsc -p ${folder} --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
+const types = `${typesOf('.', 'types')} && ${typesOf('src/console', 'console-types')}`;
+
+export const checks = {
+  lint: 'biome check .',
+  types,
+  imports: 'depcruise src --output-type err',
+  'unused exports': 'knip --include files,exports,types',
+  'generated files': 'node scripts/generate.mjs --check',
+};
+
+function checksOfChanges() {
+  const git = (...args) => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').filter(Boolean);
+  const differing = (...args) => git('diff', '--name-only', '--no-renames', '--diff-filter=d', '-z', ...args, 'HEAD');
+  const created = git('ls-files', '--others', '--exclude-standard', '-z');
+  const files = [...differing(), ...created];
+  // A forbidden import or a cycle can only begin in a file whose imports have changed.
+  const importing = [...differing('-Gimport|from '), ...created].filter((file) => /^src\/.*\.ts$/.test(file));
+  const quoted = (paths) => paths.map((path) => `'${path.replaceAll("'", "'\\''")}'`).join(' ');
+  const lint = files.includes('biome.json') ? '.' : quoted(files);
+  const cruise = files.includes('.dependency-cruiser.cjs') ? 'src' : quoted(importing);
+  return {
+    ...(lint && { lint: `biome check --no-errors-on-unmatched ${lint}` }),
+    types,
+    ...(cruise && { imports: `depcruise ${cruise} --output-type err` }),
+  };
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  process.exitCode = (await runSteps(process.argv.includes('--changed') ? checksOfChanges() : checks)) ? 0 : 1;

@@ -1,0 +1,71 @@
+// npm test [-- FILTER…]           checks, build, and the tests that are quick and need only Node.js
+// npm run test:all [-- FILTER…]   the same with all tests
+//
+// For continuous integration, which runs the two parts as different users:
+//   --report FILE   writes which tests passed, failed and were skipped
+//   --after FILE    runs only what that report doesn't list as passed or failed
+//   --built         leaves out the checks and the build
+import { readFileSync, writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { parseArgs } from 'node:util';
+import { createVitest } from 'vitest/node';
+import { checks } from '../scripts/check.mjs';
+import { root, runSteps } from '../scripts/steps.mjs';
+import { ShortReporter } from './support/short-reporter.mjs';
+
+const quickProjects = ['unit', 'conformance', 'fuzz', 'smoke'];
+
+const { values, positionals: filters } = parseArgs({
+  allowPositionals: true,
+  options: {
+    all: { type: 'boolean' },
+    built: { type: 'boolean' },
+    report: { type: 'string' },
+    after: { type: 'string' },
+  },
+});
+const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
+const build = 'node scripts/build.mjs && npm run --silent types';
+if (!values.built && !(await runSteps({ ...checks, build }))) process.exit(1);
+
+const vitest = await createVitest('test', {
+  root,
+  watch: false,
+  reporters: [new ShortReporter()],
+  ...(!values.all && { project: quickProjects, tagsFilter: ['!slow'] }),
+});
+try {
+  await vitest.standalone();
+  const specifications = (await vitest.globTestSpecifications(filters)).flatMap(withoutEarlier);
+  if (specifications.length === 0) throw new Error(`No test file matches ${filters.join(' ')}`);
+  const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications, true);
+  if (unhandledErrors.length > 0 || !testModules.every((module) => module.ok())) process.exitCode = 1;
+  if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(testModules.flatMap(resultsOf)));
+} finally {
+  await vitest.exit();
+}
+
+function withoutEarlier(specification) {
+  const { project, moduleId } = specification;
+  const tests = earlier.filter(({ file }) => file === relative(root, moduleId));
+  if (tests.length === 0) return [specification];
+  const testIds = tests.filter(({ state }) => state === 'skipped').map(({ id }) => id);
+  return testIds.length === 0 ? [] : [project.createSpecification(moduleId, { testIds })];
+}
+
+/** A test that had an earlier result keeps it. A file that fails outside of its tests counts as one more. */
+function resultsOf(module) {
+  const file = relative(root, module.moduleId);
+  const done = new Set(earlier.filter((test) => test.file === file && test.state !== 'skipped').map(({ id }) => id));
+  const tests = [...module.children.allTests()]
+    .filter(({ id }) => !done.has(id))
+    .map((test) => ({
+      id: test.id,
+      file,
+      name: test.fullName,
+      state: test.result().state,
+      ms: test.diagnostic()?.duration,
+    }));
+  const isExplained = module.ok() || tests.some(({ state }) => state === 'failed');
+  return isExplained ? tests : [...tests, { id: module.id, file, name: file, state: 'failed' }];
+}
