@@ -1,9 +1,11 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retry } from '../../src/support/retry.ts';
+import { findProgram } from './find-program.mjs';
+import { skipped } from './skipped.ts';
 
 /** Where Debian's packages and ZOOKEEPER_HOME keep the jars. */
 function classPath(): string | undefined {
@@ -16,8 +18,14 @@ function classPath(): string | undefined {
 
 /** Why the real ZooKeeper can't run here, or undefined when it can. */
 export function realZooKeeperMissing(): string | undefined {
-  if (spawnSync('java', ['-version'], { stdio: 'ignore' }).status !== 0) return 'there is no java';
-  return classPath() === undefined ? 'there are no jars of ZooKeeper in /usr/share/java or ZOOKEEPER_HOME' : undefined;
+  if (classPath() === undefined) return 'install zookeeper, or set ZOOKEEPER_HOME';
+  return findProgram('java') === undefined ? 'install Java' : undefined;
+}
+
+/** The options of tests that start the real ZooKeeper. */
+export function withRealZooKeeper(): { tags: string[]; skip: boolean } {
+  const missing = realZooKeeperMissing();
+  return { tags: ['slow'], skip: skipped(missing === undefined, 'the real ZooKeeper', missing ?? '') };
 }
 
 export interface RealServer {

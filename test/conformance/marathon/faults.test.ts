@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../src/support/clock.ts';
 import { marathonProcesses } from '../../support/marathon-processes.ts';

@@ -140,7 +140,7 @@ describe('what is no proper request', () => {
   });
 });
 
-test('a thousand subscribers hear of everything', async () => {
+test('a thousand subscribers hear of everything', { tags: ['slow'] }, async () => {
   const count = 1000;
   const sockets = Array.from({ length: count }, () => connect(port(), '127.0.0.1'));
   const heard = sockets.map(

@@ -20,7 +20,7 @@ import { createHttpServer } from '../../../src/support/http-server.ts';
 import { silentLogger } from '../../../src/support/logger.ts';
 import { createNetwork } from '../../../src/support/network.ts';
 import { eventually } from '../../support/eventually.ts';
-import { freePorts, realZooKeeperMissing, startRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { freePorts, startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
 import { skipped } from '../../support/skipped.ts';
 import { realClock, startMaster } from '../mesos-master/harness.ts';
 
@@ -332,7 +332,7 @@ const hasDig = await promisify(execFile)('dig', ['-v']).then(
   () => true,
   () => false,
 );
-if (!hasDig) console.log('skipped: Mesos-DNS asked by dig (it is not installed)');
+if (!hasDig) console.log('skipped: Mesos-DNS asked by dig (install dnsutils)');
 
 describe.skipIf(!hasDig)('Mesos-DNS, asked by dig', () => {
   it('answers with EDNS, over TCP, and for every type', async () => {
@@ -358,11 +358,8 @@ describe.skipIf(!hasDig)('Mesos-DNS, asked by dig', () => {
   });
 });
 
-const missing = realZooKeeperMissing();
-if (missing) console.log(`skipped: Mesos-DNS on a real ZooKeeper (${missing})`);
-
-describe.skipIf(missing || oneLoopback)('Mesos-DNS on a real ZooKeeper', () => {
-  it('follows the leader from master to master', async () => {
+describe('Mesos-DNS on a real ZooKeeper', withRealZooKeeper(), () => {
+  it.skipIf(oneLoopback)('follows the leader from master to master', async () => {
     const ensemble = await startRealZooKeeper();
     cleanUps.push(() => ensemble.close());
     const join = async (ip: string, port: number) => {

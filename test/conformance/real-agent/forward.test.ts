@@ -1,3 +1,4 @@
+/** @module-tag slow */
 import { execFileSync, spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';

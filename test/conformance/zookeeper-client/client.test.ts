@@ -13,10 +13,10 @@ import { systemClock } from '../../../src/support/clock.ts';
 import { type Logger, silentLogger } from '../../../src/support/logger.ts';
 import { createNetwork } from '../../../src/support/network.ts';
 import { eventually } from '../../support/eventually.ts';
-import { realZooKeeperMissing, startRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
 import { type Target, targets } from './targets.ts';
 
-for (const target of targets) describe.skipIf(target.skip)(`our client on ${target.name}`, () => suite(target.start));
+for (const target of targets) describe(`our client on ${target.name}`, target.options, () => suite(target.start));
 
 function suite(startTarget: () => Promise<Target>): void {
   let ensemble: Target;
@@ -224,7 +224,7 @@ function suite(startTarget: () => Promise<Target>): void {
   });
 }
 
-describe.skipIf(realZooKeeperMissing())('our client on a real ensemble', () => {
+describe('our client on a real ensemble', withRealZooKeeper(), () => {
   it('moves to another server of an ensemble when its own dies, is paused, or comes back', async () => {
     const three = await startRealZooKeeper({ servers: 3 });
     const network = createNetwork();

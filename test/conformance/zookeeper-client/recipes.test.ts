@@ -15,7 +15,7 @@ import { createNetwork, type Network } from '../../../src/support/network.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type Target, targets } from './targets.ts';
 
-for (const target of targets) describe.skipIf(target.skip)(`elections on ${target.name}`, () => suite(target.start));
+for (const target of targets) describe(`elections on ${target.name}`, target.options, () => suite(target.start));
 
 function suite(startTarget: () => Promise<Target>): void {
   let ensemble: Target;

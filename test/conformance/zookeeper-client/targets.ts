@@ -1,5 +1,6 @@
+import type { TestOptions } from 'vitest';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
-import { realZooKeeperMissing, startRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
 
 export interface Target {
   /** `127.0.0.1:port,…`. */
@@ -7,12 +8,9 @@ export interface Target {
   close(): Promise<void>;
 }
 
-const missing = realZooKeeperMissing();
-if (missing) console.log(`skipped: the ZooKeeper client on the real server (${missing})`);
-
 /** The servers that our client must work with, alike. */
-export const targets: { name: string; skip: boolean; start(): Promise<Target> }[] = [
-  { name: 'the embedded ZooKeeper, one server', skip: false, start: () => startEmbeddedZooKeeper({ servers: 1 }) },
-  { name: 'the embedded ZooKeeper, three servers', skip: false, start: () => startEmbeddedZooKeeper({ servers: 3 }) },
-  { name: 'the real ZooKeeper', skip: missing !== undefined, start: () => startRealZooKeeper() },
+export const targets: { name: string; options: TestOptions; start(): Promise<Target> }[] = [
+  { name: 'the embedded ZooKeeper, one server', options: {}, start: () => startEmbeddedZooKeeper({ servers: 1 }) },
+  { name: 'the embedded ZooKeeper, three servers', options: {}, start: () => startEmbeddedZooKeeper({ servers: 3 }) },
+  { name: 'the real ZooKeeper', options: withRealZooKeeper(), start: () => startRealZooKeeper() },
 ];

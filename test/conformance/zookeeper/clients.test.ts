@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import zookeeper from 'node-zookeeper-client';
 import { afterAll, expect, test } from 'vitest';
+import { skipped } from '../../support/skipped.ts';
 import { describeServers } from './targets.ts';
 
 type Client = ReturnType<typeof zookeeper.createClient>;
@@ -123,8 +124,10 @@ const python = ['/usr/bin/python3', 'python3'].find(
   (program) => spawnSync(program, ['-c', 'import kazoo'], { stdio: 'ignore' }).status === 0,
 );
 
-describeServers(python ? 'kazoo' : 'kazoo (skipped: no Python with kazoo)', (bench) => {
-  test.skipIf(python === undefined)('nodes, transactions, watches, locks, elections, queues', async () => {
+const noKazoo = skipped(python !== undefined, 'the client kazoo', 'install python3-kazoo');
+
+describeServers('kazoo', (bench) => {
+  test('nodes, transactions, watches, locks, elections, queues', { tags: ['slow'], skip: noKazoo }, async () => {
     const script = fileURLToPath(new URL('./kazoo_smoke.py', import.meta.url));
     const child = spawn(python!, [script, bench.target.connect]);
     let output = '';

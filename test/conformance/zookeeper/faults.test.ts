@@ -1,3 +1,4 @@
+/** @module-tag slow */
 /** Servers that are killed, paused, blocked and cut off while clients write: three processes each. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { sleep } from '../../../src/support/retry.ts';

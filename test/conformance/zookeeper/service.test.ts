@@ -277,7 +277,7 @@ describe('clients cannot', () => {
     );
   });
 
-  test('fill the memory by not reading the answers to requests', async () => {
+  test('fill the memory by not reading the answers to requests', { tags: ['slow'] }, async () => {
     const { servers } = await begin({ servers: 1 });
     const client = await openRaw(servers[0]!.port);
     const size = 500_000;
@@ -318,7 +318,7 @@ describe('clients cannot', () => {
     expect(await client.code('exists', { path: '/', watch: false })).toBe(0);
   });
 
-  test('fill the memory by not reading events: they are disconnected', async () => {
+  test('fill the memory by not reading events: they are disconnected', { tags: ['slow'] }, async () => {
     const { servers } = await begin({ servers: 1, settings: { forceSync: 'no' } });
     const [{ port }] = servers as [EmbeddedServer];
     const client = await openRaw(port);

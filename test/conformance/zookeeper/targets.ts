@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe } from 'vitest';
 import { startEmbeddedZooKeeper } from '../../support/embedded-zookeeper.ts';
 import { openRaw, type RawClient } from '../../support/raw-zookeeper-client.ts';
-import { realZooKeeperMissing, startRealZooKeeper } from '../../support/real-zookeeper.ts';
+import { startRealZooKeeper, withRealZooKeeper } from '../../support/real-zookeeper.ts';
 
 export interface Target {
   /** `127.0.0.1:port,…` */
@@ -37,10 +37,11 @@ const targets = [
 const started = new Map<string, Promise<Target>>();
 let roots = 0;
 
-afterAll(async () => {
+async function closeTargets(): Promise<void> {
   const targets = await Promise.allSettled(started.values());
+  started.clear();
   await Promise.all(targets.map((target) => (target.status === 'fulfilled' ? target.value.close() : undefined)));
-});
+}
 
 async function startTarget(real: boolean, servers: 1 | 3): Promise<Target> {
   const ensemble = real
@@ -53,12 +54,11 @@ async function startTarget(real: boolean, servers: 1 | 3): Promise<Target> {
   };
 }
 
-/** Runs the tests against every target. A target that can't run here is skipped, with the reason in its name. */
+/** Runs the tests against every target. */
 export function describeServers(title: string, tests: (bench: Bench) => void): void {
-  const missing = realZooKeeperMissing();
+  afterAll(closeTargets);
   for (const { name, real, servers } of targets) {
-    const why = real && missing !== undefined ? ` (skipped: ${missing})` : '';
-    describe.skipIf(why !== '')(`${title}: ${name}${why}`, () => {
+    describe(`${title}: ${name}`, real ? withRealZooKeeper() : {}, () => {
       let target: Target | undefined;
       const clients: RawClient[] = [];
       beforeAll(async () => {
