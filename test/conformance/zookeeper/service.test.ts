@@ -53,6 +53,20 @@ test("a client in a node's own process keeps its session without pings, until it
   expect(await observer.until(2)).toContain('event 2 /service');
 });
 
+test('a client is disconnected as soon as its session has expired', async () => {
+  const clock = createManualClock();
+  const { servers } = await begin({ servers: 1, clock: () => clock });
+  const [{ port }] = servers as [EmbeddedServer];
+  const silent = await openRaw(port, { timeoutMs: 4000 });
+  await silent.ok('create', { ...node('/silent'), flags: 1 });
+  const observer = await openRaw(port, { timeoutMs: 10_000 });
+  await observer.ok('exists', { path: '/silent', watch: true });
+  // Not long enough for the connection to be closed for its silence alone.
+  clock.advance(5000);
+  expect(await observer.until(2)).toContain('event 2 /silent');
+  await expect(silent.call('getData', { path: '/', watch: false })).rejects.toThrow('the connection was closed');
+});
+
 describe('a server starts', () => {
   test('with everything it had before it stopped', async () => {
     const { servers } = await begin({ servers: 1 });

@@ -125,6 +125,16 @@ describe('the replicated state', () => {
     expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 1 }).ended).toBe(1n);
   });
 
+  test("counts a deletion as a change of the parent's children, which a watch that is set again relies on", () => {
+    const state = machine();
+    create(state, '/a');
+    create(state, '/a/deleted');
+    create(state, '/a/ephemeral', 1);
+    const changedAt = () => state.state.tree.nodes.get('/a')?.pzxid;
+    expect(request(state, 'delete', { path: '/a/deleted', version: -1 }).zxid).toBe(changedAt());
+    expect(apply(state, { kind: 'expireSession', sessionId: 1n, attachments: 0 }).zxid).toBe(changedAt());
+  });
+
   test('uses the times of the log, not of a clock', () => {
     const state = machine();
     request(state, 'create', { path: '/a', data: null, acl: openAcl, flags: 0 }, { server: 1, time: 123_456_789_000 });
@@ -149,6 +159,30 @@ describe('the replicated state', () => {
     expect(apply(state, { kind: 'removeNode', path: '/t' }, { server: 1, time: 1500 }).changes).toEqual([
       { type: 'deleted', path: '/t' },
     ]);
+  });
+});
+
+describe('a range of addresses in an access list', () => {
+  const createFor = (to: Machine, id: string) =>
+    request(to, 'create', { path: '/a', data: null, acl: [{ perms: 31, scheme: 'ip', id }], flags: 0 }).outcome;
+
+  test.each([
+    ['127.0.0.1/32', true],
+    ['127.0.0.0/32', false],
+    ['127.0.0.0/31', true],
+    ['127.0.0.2/31', false],
+    ['127.9.9.9/8', true],
+    ['126.0.0.1/8', false],
+    ['10.0.0.0/0', true],
+  ])('%s includes 127.0.0.1: %s', (range, includes) => {
+    const state = machine();
+    createFor(state, range);
+    const { outcome } = request(state, 'setData', { path: '/a', data: null, version: -1 });
+    expect(outcome).toMatchObject(includes ? { kind: 'result' } : { kind: 'error', err: -102 });
+  });
+
+  test.each(['127.0.0.1/', '127.0.0.1/x', '127.0.0.1/-1', '127.0.0.1/255.0.0.0'])('%s is refused', (range) => {
+    expect(createFor(machine(), range)).toEqual({ kind: 'error', err: -114 });
   });
 });
 

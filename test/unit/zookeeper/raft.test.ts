@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { step } from '../../../src/embedded/zookeeper/raft/core.ts';
+import { peerConnected, step, takeOutput } from '../../../src/embedded/zookeeper/raft/core.ts';
 import { createRaftLog } from '../../../src/embedded/zookeeper/raft/log.ts';
 import { createProgress } from '../../../src/embedded/zookeeper/raft/progress.ts';
 import { createRaft } from '../../../src/embedded/zookeeper/raft/state.ts';
@@ -173,5 +173,48 @@ test('an entry of an earlier term is not committed because a majority has it (fi
   for (const peer of [2, 3]) step(leader, peer, { type: 'appendReply', term: 4, ok: true, match: 2 }, 0);
   expect(leader.commit).toBe(1);
   for (const peer of [2, 3]) step(leader, peer, { type: 'appendReply', term: 4, ok: true, match: 3 }, 0);
+  expect(leader.commit).toBe(3);
+});
+
+/** Server 1 of five, in term 1, with three entries. */
+function serverOfFive() {
+  const entries = Array.from({ length: 3 }, () => ({ term: 1, data: Buffer.alloc(0) }));
+  return createRaft({
+    id: 1,
+    voters: [1, 2, 3, 4, 5],
+    log: createRaftLog({ index: 0, term: 0 }, entries),
+    term: 1,
+    votedFor: undefined,
+    commit: 0,
+    heartbeatMs: 100,
+    electionMs: 500,
+    quickElectionMs: [5, 25],
+    random: () => 0,
+  });
+}
+
+test('a server votes for one candidate in a term, as often as that one asks', () => {
+  const voter = serverOfFive();
+  const ask = (candidate: number, term: number) => {
+    step(voter, candidate, { type: 'vote', term, lastIndex: 3, lastTerm: 1 }, 0);
+    return takeOutput(voter)?.afterSave[0]?.message;
+  };
+  const answers = [ask(2, 2), ask(3, 2), ask(2, 2), ask(3, 3)];
+  expect(answers).toMatchObject([true, false, true, true].map((granted) => ({ type: 'voteReply', granted })));
+});
+
+test("a follower that has lost an entry doesn't count for its majority any more", () => {
+  const leader = {
+    ...serverOfFive(),
+    role: 'leader' as const,
+    followers: new Map([2, 3, 4, 5].map((peer) => [peer, createProgress(3, 0, true)])),
+  };
+  const acknowledge = (peer: number) => step(leader, peer, { type: 'appendReply', term: 1, ok: true, match: 3 }, 0);
+  acknowledge(2);
+  peerConnected(leader, 2, 0);
+  step(leader, 2, { type: 'appendReply', term: 1, ok: false, rejected: 3, hint: 1 }, 0);
+  acknowledge(3);
+  expect(leader.commit).toBe(1);
+  acknowledge(2);
   expect(leader.commit).toBe(3);
 });

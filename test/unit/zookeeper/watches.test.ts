@@ -33,6 +33,13 @@ describe('watches', () => {
     expect(seen).toEqual(['c 4 /a', 'd 3 /a']);
   });
 
+  test('of children are triggered when the node itself is deleted', () => {
+    watches.add('child', '/a', 'c');
+    watches.trigger({ type: 'deleted', path: '/a' });
+    expect(seen).toEqual(['c 2 /a']);
+    expect(watches.size).toBe(0);
+  });
+
   test('that are recursive include the root', () => {
     watches.add('recursive', '/', 'c');
     watches.trigger({ type: 'created', path: '/a/b/c' });
