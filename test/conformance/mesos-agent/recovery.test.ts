@@ -116,6 +116,20 @@ describe('an agent that restarts', () => {
     await master.update('lost', 'TASK_LOST');
   });
 
+  test("has a framework's latest settings", async () => {
+    const first = await startOwn();
+    master.launch('stays', 'sleep 1000');
+    await master.update('stays', 'TASK_RUNNING');
+    master.launch('later', 'true', {}, framework({ name: 'renamed', failover_timeout: 60 }));
+    await master.update('later', 'TASK_FINISHED');
+    await first.service.stop();
+
+    const second = await startOwn();
+    expect((await second.get('/state')).json).toMatchObject({
+      frameworks: [{ id: 'framework-1', name: 'renamed', failover_timeout: 60 }],
+    });
+  });
+
   test('repeats unacknowledged updates with the same uuid', async () => {
     const first = await startOwn();
     master.acknowledge = false;

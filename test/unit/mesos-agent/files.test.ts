@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createFiles } from '../../../src/embedded/mesos-agent/http/files.ts';
+import { createFiles, pageText } from '../../../src/embedded/mesos-agent/http/files.ts';
 import { emptyRecords } from '../../../src/embedded/mesos-agent/records.ts';
 import { createLimiter } from '../../../src/support/limiter.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
@@ -33,4 +33,10 @@ it('refuses to read files while other reads hang, and continues when they are do
   answer();
   await Promise.all([hanging, closed]);
   expect((await files.read('/slave/log', 0, 10)).data.toString()).toBe('a line\n');
+});
+
+it.each(['ä', '€', '😀'])('a page of text ends with %s if it has all of its bytes, and else before it', (last) => {
+  const bytes = Buffer.from(`a${last}`);
+  expect(pageText(bytes, true)).toBe(`a${last}`);
+  for (let length = 1; length < bytes.length; length++) expect(pageText(bytes.subarray(0, length), true)).toBe('a');
 });

@@ -22,7 +22,7 @@ beforeEach(async () => {
 });
 
 /** A task whose process starts and ends when the test says so. */
-function launch() {
+function launch(flags = { httpCommandExecutor: true }) {
   const records = emptyRecords();
   const journal = { records, record: (entry) => apply(records, entry) } as Journal;
   const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, command: { value: 'run' } };
@@ -50,7 +50,7 @@ function launch() {
   const clock = createManualClock();
   const agent = {
     context: { appClock: clock, log: silentLogger, env: {} },
-    flags: { workDir, advertiseIp: '127.0.0.1', httpCommandExecutor: true, runsProcesses: true },
+    flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, ...flags },
     journal,
     tools: {
       clock,
@@ -64,6 +64,7 @@ function launch() {
       userIds: async () => undefined,
     },
     updates: { added: () => {} },
+    outputBudget: { watch() {}, finish() {} },
     gc: { add: () => did.push('ended') },
     runs: new Map(),
     endListeners: new Map(),
@@ -120,6 +121,16 @@ test('a task that is killed again can only get less time', async () => {
   }
   run.kill();
   expect(did).toEqual(['kill 10000', 'kill 2000']);
+});
+
+test('the default command executor ignores the policy of a kill, as in Mesos', async () => {
+  const { run, did, prepared, start, states } = launch({ httpCommandExecutor: false });
+  await prepared;
+  start();
+  await eventually(() => expect(states()).toContain('TASK_RUNNING'));
+  run.kill(policy);
+  run.kill({ grace_period: { nanoseconds: 0 } });
+  expect(did).toEqual(['kill 3000']);
 });
 
 test("a task that an earlier agent started keeps its check's last result, also at its end", async () => {
