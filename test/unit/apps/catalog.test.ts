@@ -243,6 +243,14 @@ describe('as processes', () => {
   });
 });
 
+it('an installed entry keeps data if any of its apps has a persistent volume', () => {
+  const app = (id: string, ...volumes: object[]) => ({ id, labels: {}, container: { volumes } }) as unknown as AppInfo;
+  const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 10 } };
+  const apps = [app('/catalog/shop/web'), app('/catalog/shop/db', volume), app('/catalog/sho')];
+  expect(installedAs(apps, '/catalog/shop')).toMatchObject({ isGroup: true, keepsData: true });
+  expect(installedAs(apps, '/catalog/sho')).toMatchObject({ isGroup: false, keepsData: false });
+});
+
 describe('where it is reached', () => {
   const at = async (containers: boolean, ports: number[], name = 'redis') => {
     await program('bin/redis-server');

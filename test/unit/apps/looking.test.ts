@@ -221,4 +221,9 @@ describe("an app's history", () => {
     expect(await findVersion(marathon, '/a', 'c0ffee2')).toBe(versions[1]?.version);
     await expect(findVersion(marathon, '/a', 'dead')).rejects.toMatchObject({ kind: 'notFound' });
   });
+
+  it('is gone back in from the current version, also when a later one was cancelled', async () => {
+    const cancelled = { ...marathon, app: async () => versions[1] } as unknown as MarathonClient;
+    expect(await findVersion(cancelled, '/a', undefined)).toBe(versions[0]?.version);
+  });
 });

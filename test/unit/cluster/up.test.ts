@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { secretStore } from '../../../src/cli/secrets.ts';
 import type { CommandContext } from '../../../src/cli/spec.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
+import { credentialsOf } from '../../../src/cluster/credentials.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
 import { nodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
 import { listClusters } from '../../../src/cluster/list.ts';
@@ -348,6 +349,15 @@ describe('up', () => {
     expect((await record())?.config.nodes).toHaveLength(1);
   });
 
+  it('gives each cluster a password of its own, and keeps it', async () => {
+    await writeFile(join(folder, 'devcluster.yml'), 'network: { credentials: true }\n');
+    const password = async (name: string) => credentialsOf((await bringUp({ name })).record.plan)?.password;
+    const first = await password('test');
+    expect(first).toMatch(/^[0-9a-f]{32}$/);
+    expect(await password('test')).toBe(first);
+    expect(await password('other')).not.toBe(first);
+  });
+
   it('refuses to run beside another command on the same cluster, naming it', async () => {
     runtime.onStart = async () => {
       runtime.onStart = () => {};
@@ -621,6 +631,14 @@ describe('stop, start and restart', () => {
     expect(runtime.calls).toEqual(['stop node-2', 'start node-2', 'stop node-1/marathon', 'start node-1/marathon']);
   });
 
+  it("of a node or a service doesn't record the whole cluster as stopped", async () => {
+    await bringUp();
+    for (const part of ['node-1/marathon', 'node-2']) await stop(context, 'test', { part, wait: false });
+    expect((await record())?.phase).toBe('up');
+    await stop(context, 'test', { wait: false });
+    expect((await record())?.phase).toBe('stopped');
+  });
+
   it('suggests the nearest name for a mistyped part', async () => {
     await bringUp();
     await expect(stop(context, 'test', { part: 'node2', wait: false })).rejects.toMatchObject({
@@ -720,6 +738,16 @@ describe('list', () => {
       ['a', 'running', 1],
       ['b', 'running', 1],
     ]);
+  });
+
+  it.each([
+    ['a service', 'degraded', 'node-1/marathon'],
+    ['a node', 'degraded', 'node-2'],
+    ['all nodes', 'stopped', undefined],
+  ])('after a stop of %s shows the cluster as %s', async (_what, state, part) => {
+    await bringUp();
+    await stop(context, 'test', { part, wait: false });
+    expect(await listClusters(context)).toMatchObject([{ name: 'test', state }]);
   });
 
   it('shows one whose record is damaged', async () => {

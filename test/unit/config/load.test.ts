@@ -109,6 +109,16 @@ describe('the configuration file', () => {
     await expect(load({ file: 'missing.yml' })).rejects.toMatchObject({ code: 'CONFIG_NOT_FOUND', kind: 'usage' });
   });
 
+  it('may be named by a variable, over which the flag takes precedence', async () => {
+    await write('name: found\n');
+    await write('name: from-variable\n', 'variable.yml');
+    await write('name: from-flag\n', 'flag.yml');
+    const env = { DEVCLUSTER_CONFIG: 'variable.yml' };
+    expect((await load({ env })).config.name).toBe('from-variable');
+    expect((await load({ env, file: 'flag.yml' })).config.name).toBe('from-flag');
+    expect((await load({ env: { DEVCLUSTER_CONFIG: '' } })).config.name).toBe('found');
+  });
+
   it('may be empty', async () => {
     await write('# nothing yet\n');
     expect((await load()).config.nodes).toHaveLength(3);
@@ -227,6 +237,13 @@ describe('the rules', () => {
     ]);
   });
 
+  it('accept seven masters, but no more', async () => {
+    const masters = (count: number) => `nodes:\n${'  - { control: true }\n'.repeat(count)}`;
+    await write(masters(7));
+    expect((await load()).config.nodes.filter((node) => node.control)).toHaveLength(7);
+    expect(await mistakesOf(masters(9))).toEqual(['devcluster.yml:1: 9 nodes have control: true; use at most 7']);
+  });
+
   it('refuse a cluster without any master', async () => {
     const [mistake] = await mistakesOf('nodes: [{ control: false }]\n');
     expect(mistake).toContain('no node has control: true');
@@ -295,6 +312,13 @@ describe("the cluster's name alone", () => {
   it('is found although other keys of the file are wrong', async () => {
     await write('name: mine\nnodez: 3\n');
     expect(await loadClusterName({ cwd: folder, env: {} })).toBe('mine');
+  });
+
+  it('is that of the flag, else of the variable, else of the file', async () => {
+    await write('name: from-file\n');
+    const sources = { cwd: folder, env: { DEVCLUSTER_NAME: 'from-variable' } };
+    expect(await loadClusterName({ ...sources, flags: { name: 'from-flag' } })).toBe('from-flag');
+    expect(await loadClusterName(sources)).toBe('from-variable');
   });
 
   it('needs no readable file when a flag gives it', async () => {

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { ensureImages } from '../../../src/runtime/docker/images/ensure.ts';
 import { explainPull, isTransient } from '../../../src/runtime/docker/images/explain.ts';
 import { countLayers, describe as describeLayers } from '../../../src/runtime/docker/images/layers.ts';
-import { oldTags } from '../../../src/runtime/docker/images/prune.ts';
+import { oldTags, pruneImages } from '../../../src/runtime/docker/images/prune.ts';
 import { pullImage } from '../../../src/runtime/docker/images/pull.ts';
 import { nameOf, parseReference } from '../../../src/runtime/docker/images/reference.ts';
 import { silentProgress } from '../../../src/support/progress.ts';
@@ -271,5 +271,23 @@ describe('old images of our own making', () => {
     const tags = [tag('node:a', 'node', 1), { ...tag('sha256:1', 'node', 2), nameless: true as const }];
     expect(oldTags(tags, new Set(), 1).map(({ reference }) => reference)).toEqual(['sha256:1']);
     expect(oldTags(tags, new Set(['sha256:1']), 1)).toEqual([]);
+  });
+
+  it('are removed, except those of containers, even stopped ones', async () => {
+    const names = ['unused', 'stopped', 'running', 'newest'];
+    const containers = ['stopped', 'running'].map((ImageID) => ({ ImageID }));
+    const removed: string[] = [];
+    const docker = {
+      listImages: async () => names.map((Id, Created) => ({ Id, Created, RepoTags: [`node:${Id}`], Size: 1 })),
+      listContainers: async ({ all = false }) => containers.filter(({ ImageID }) => all || ImageID === 'running'),
+      getImage: (reference: string) => ({
+        async remove() {
+          removed.push(reference);
+          return [];
+        },
+      }),
+    } as unknown as Docker;
+    await pruneImages(docker, [{ label: 'image', repository: () => 'node', keep: 1 }]);
+    expect(removed).toEqual(['node:unused']);
   });
 });

@@ -24,6 +24,13 @@ describe("the paths of a cluster's state", () => {
     expect(elsewhere.node('node-1').controlSocket).not.toBe(elsewhere.node('node-2').controlSocket);
   });
 
+  it('keep the control socket within the bytes of a socket address, whatever letters the home folder has', () => {
+    for (let letters = 1; letters <= 60; letters++) {
+      const paths = statePaths({ HOME: `/home/${'я'.repeat(letters)}` });
+      expect(Buffer.byteLength(paths.cluster('dev').node('node-1').controlSocket)).toBeLessThan(104);
+    }
+  });
+
   it('are refused for invalid names', () => {
     const paths = statePaths({ HOME: '/h' });
     for (const name of ['', '..', 'a/b', 'A', '1a', 'a'.repeat(32), 'a.b', 'a b', 'ä'])

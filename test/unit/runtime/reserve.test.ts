@@ -9,6 +9,7 @@ import { statePaths } from '../../../src/runtime/paths.ts';
 import { writeClaims } from '../../../src/runtime/places/claims.ts';
 import { overlaps } from '../../../src/runtime/places/places.ts';
 import { type ReserveOptions, releaseSite, reserveSite } from '../../../src/runtime/places/reserve.ts';
+import { removeCluster } from '../../../src/runtime/process/remove.ts';
 import type { SiteRequest } from '../../../src/runtime/types.ts';
 import { skipped } from '../../support/skipped.ts';
 import { freePorts, siteRequest } from './sites.ts';
@@ -112,6 +113,15 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     await rm(pathsOf('twin', 'second').folder, { recursive: true });
     const three = await reserve(siteRequest('twin'), undefined, { home: 'third' });
     expect(three.nodes[0]!.address).toBe(one.nodes[0]!.address);
+  });
+
+  it('stay reserved for a cluster that is removed except for its data', async () => {
+    const kept = await reserve(siteRequest('twin'));
+    const options = { keepData: true, claimsFolder: join(folder, 'claims') };
+    await removeCluster(join(folder, 'state/devcluster'), pathsOf('twin'), options);
+    const other = await reserve(siteRequest('twin'), undefined, { home: 'second' });
+    expect(other.nodes[0]!.address).not.toBe(kept.nodes[0]!.address);
+    expectDisjoint(taskPorts(kept, other));
   });
 
   it('leave no trace when they are released', async () => {
