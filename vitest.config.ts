@@ -33,7 +33,7 @@ export default defineConfig({
     projects: [
       ...['unit', 'conformance', 'fuzz'].map((name) => ({
         extends: true as const,
-        test: { name, include: [`test/${name}/**/*.test.ts`] },
+        test: { name, include: [`test/${name}/**/*.test.ts`], setupFiles: ['test/support/seed.ts'] },
       })),
       // The others run whole clusters from what `npm run build` made.
       { extends: true, test: { name: 'smoke', include: ['test/smoke/**/*.test.ts'], testTimeout: 180_000 } },
