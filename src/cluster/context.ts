@@ -54,17 +54,19 @@ export interface OpenCluster {
 /** @throws DevclusterError notFound */
 export async function openCluster(context: ClusterContext, name: string): Promise<OpenCluster> {
   const record = await context.records.read(name);
-  if (!isPlanned(record) || record.phase === 'kept') throw await noSuchCluster(context, name);
+  if (!isPlanned(record) || record.phase === 'kept') throw await noSuchCluster(context, name, record?.phase === 'kept');
   return { record, runtime: await context.runtime(record.runtime) };
 }
 
-async function noSuchCluster(context: ClusterContext, name: string): Promise<DevclusterError> {
-  const others = await context.records.names().catch(() => []);
+async function noSuchCluster(context: ClusterContext, name: string, isKept: boolean): Promise<DevclusterError> {
+  const clusters = await context.records.names().catch(() => []);
+  const others = clusters.filter((other) => other !== name);
+  const hint =
+    others.length > 0
+      ? `Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
+      : 'Create it with `devcluster up`.';
   return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', `There is no cluster '${name}'`, {
-    hint:
-      others.length > 0
-        ? `Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
-        : 'Create it with `devcluster up`.',
-    details: { cluster: name, clusters: others },
+    hint: isKept ? `Its data is kept: \`devcluster up -c ${name}\` starts it with that.` : hint,
+    details: { cluster: name, clusters },
   });
 }

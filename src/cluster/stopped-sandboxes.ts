@@ -42,6 +42,7 @@ export async function stoppedSandboxes(context: ClusterContext, name: string, no
   const sizes = new Map<string, number>();
   for (const batch of batchesOf(ended, signal))
     for (const [directory, bytes] of await measure(batch, signal)) sizes.set(directory, bytes);
+  const lock = { doing: 'devcluster prune', wait: false, freesSpace: true };
   const remove = async () => {
     if (!(await isStoppedHere(context, name))) throw new Error('the cluster was started or removed meanwhile');
     return removeAll(workDir, sizes, signal);
@@ -50,7 +51,7 @@ export async function stoppedSandboxes(context: ClusterContext, name: string, no
     node: node.name,
     count: sizes.size,
     bytes: [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0),
-    remove: () => withClusterLock(records.paths, name, { doing: 'devcluster prune', wait: false }, remove),
+    remove: () => withClusterLock(records.paths, name, lock, remove),
   };
 }
 

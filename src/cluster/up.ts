@@ -281,7 +281,8 @@ async function findPlaces(
 
 /**
  * An existing cluster keeps its ports and addresses. If somebody else has them now, it gets others only if it was
- * removed except for its data, or was never ready: then nobody uses the old ones.
+ * removed except for its data, or was never ready: then nobody uses the old ones. Task ports stay even then, since an
+ * agent with data refuses to start with others.
  */
 async function reserve(runtime: Runtime, record: ClusterRecord, lives: boolean): Promise<Site> {
   const { name, config, engine, site, leftPlaces = [], phase } = record;
@@ -294,7 +295,8 @@ async function reserve(runtime: Runtime, record: ClusterRecord, lives: boolean):
     const begun = lives && phase === 'creating';
     if ((lives && !begun) || !site || !taken) throw error;
     if (begun) await runtime.remove(name, { keepData: true });
-    return runtime.reserve(request);
+    const hasAgents = presentIn(config).includes('mesos-agent');
+    return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? site.nodes : undefined });
   }
 }
 

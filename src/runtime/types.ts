@@ -1,6 +1,6 @@
 import type { NeededImage } from '../components/image-sets.ts';
 import type { OtherProgram } from '../migrations/node-programs.ts';
-import type { ClusterPlan, NodePlan, PortName, RuntimeKind, Site, UnitPlan } from '../plan/types.ts';
+import type { ClusterPlan, NodePlan, NodeSite, PortName, RuntimeKind, Site, UnitPlan } from '../plan/types.ts';
 import type { Component } from '../protocols/components.ts';
 import type { Crash } from '../protocols/control.ts';
 import type { Progress } from '../support/progress.ts';
@@ -63,6 +63,8 @@ export interface SiteRequest {
   cluster: string;
   /** In order; `control` nodes need the ports of ZooKeeper, master and Marathon. */
   nodes: readonly { name: string; control: boolean; taskPorts?: number }[];
+  /** For a cluster that moves to other addresses or ports: the nodes that must keep their task ports. */
+  keptTaskPorts?: readonly Pick<NodeSite, 'name' | 'taskPorts'>[] | undefined;
   /** The components that need ports; default: all. */
   components?: readonly Component[] | undefined;
   /** Ports that the user has configured; if one is taken, that is an error instead of moving it. */

@@ -34,7 +34,7 @@ export async function keepPlaces(
         'SITE_CHANGED',
         `The cluster was created with port ${had[name]} for ${name}, but the configuration has ${request.ports[name]} now`,
         {
-          hint: `Set it to ${had[name]} again, or leave it out. 'devcluster down' and 'devcluster up' use the new port, but delete the cluster's data.`,
+          hint: `Set it to ${had[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
         },
       );
   const shares =
@@ -102,7 +102,9 @@ async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken
       'conflict',
       'ADDRESS_IN_USE',
       `${site.address} of ${site.name} now belongs to the cluster '${basename(rival.cluster ?? '')}'`,
-      { hint: "Remove one of the two clusters with its data ('devcluster down'), then start this one again." },
+      {
+        hint: "'devcluster down --keep-data' and 'devcluster up' give this cluster other addresses, and keep its data.",
+      },
     );
   await Promise.all(
     needed.map(async (name) => {
@@ -114,7 +116,7 @@ async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken
         'PORT_IN_USE',
         `Port ${problem.port} (${name}) at ${problem.address}, which ${site.name} had before, ${describeProblem(problem, taken)}`,
         {
-          hint: "End that program. 'devcluster down' and 'devcluster up' get other ports, but delete the cluster's data.",
+          hint: "End that program. Or 'devcluster down --keep-data' and 'devcluster up' get other ports, and keep the cluster's data.",
           details: { port: problem.port, name, address: problem.address },
         },
       );

@@ -108,7 +108,7 @@ async function findSite(
   const ephemeral = options.ephemeralPorts ?? ephemeralPorts();
   const localPorts = findLocalPorts(request, known, taken, servicePorts, ephemeral, key);
   for (const [i, { name }] of request.nodes.entries())
-    if (known?.nodes.some((node) => node.name === name) && !(await options.isRunning(name)))
+    if ((known?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name) && !(await options.isRunning(name)))
       refuseRivals(name, localPorts[i]!, taken);
   const claimed = [...places.claim, ...localPorts.flatMap(localClaims)];
   const remarks = [...places.remarks];

@@ -57,7 +57,8 @@ export function findLocalPorts(
     own,
     { ...own, listeners: own.listeners.filter(({ uid }) => uid === process.getuid?.()) },
   ];
-  const occupied = [...[...servicePorts].map(single), ...(known?.nodes.map((node) => node.taskPorts) ?? [])];
+  const kept = known?.nodes ?? request.keptTaskPorts ?? [];
+  const occupied = [...[...servicePorts].map(single), ...kept.map((node) => node.taskPorts)];
   const free = (count: number, node: string): PortRange => {
     for (const { claims, listeners } of surroundings) {
       const others = [...portsOf(claims), ...listeners.map(({ port }) => single(port))];
@@ -76,8 +77,8 @@ export function findLocalPorts(
     );
   };
   return request.nodes.map(({ name, taskPorts: count = defaults.node.ports }, i) => {
-    const site = known?.nodes.find((node) => node.name === name);
-    const had: KnownPorts = site?.ports ?? {};
+    const site = kept.find((node) => node.name === name);
+    const had: KnownPorts = known?.nodes.find((node) => node.name === name)?.ports ?? {};
     const names = had['console-apps'] ?? (i === 0 ? request.ports['console-apps'] : undefined);
     if (site) return { taskPorts: site.taskPorts, names: names ?? free(1, name).begin };
     const { begin, end } = free(count + 1, name);
