@@ -103,8 +103,10 @@ export function maxAge(delayMs: number, headroom: number, usage: number): number
   return delayMs * Math.max(0, 1 - headroom - usage);
 }
 
+/** A full disk leaves no sandbox, so its recovery has to be noticed without any. */
 async function watchDisk(gc: Collector): Promise<void> {
-  const disk = gc.ended.size > 0 && (await statfs(gc.workDir).catch(() => undefined));
+  const isNeeded = gc.ended.size > 0 || gc.maxAgeMs < gc.delayMs;
+  const disk = isNeeded && (await statfs(gc.workDir).catch(() => undefined));
   if (!disk) return;
   gc.maxAgeMs = maxAge(gc.delayMs, gc.headroom, disk.blocks === 0 ? 0 : 1 - disk.bavail / disk.blocks);
   await collect(gc);
