@@ -15,9 +15,13 @@ export async function run(context: CommandContext): Promise<void> {
     return;
   }
   const name = await clusterName(context);
+  const before = await clusters.records.read(name).catch(() => undefined);
   const removed = await down(clusters, name, options);
-  context.output.result(
-    { name, removed },
-    removed ? `The cluster '${name}' is removed.` : `There was no cluster '${name}'.`,
-  );
+  context.output.result({ name, removed }, describeRemoval(name, removed, before?.phase === 'kept', options.keepData));
+}
+
+function describeRemoval(name: string, removed: boolean, wasKept: boolean, keepData: boolean): string {
+  if (!removed && !wasKept) return `There was no cluster '${name}'.`;
+  if (keepData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
+  return removed ? `The cluster '${name}' is removed.` : `The kept data of '${name}' is removed.`;
 }
