@@ -45,5 +45,5 @@ export function describeFullDisk({ path, lacks }: FullDisk): string {
 export function fullDiskHint({ path, lacks }: FullDisk): string {
   const action =
     lacks === 'space' ? 'Free some space on that disk' : 'Remove unneeded files from that disk (`df -i` shows inodes)';
-  return `${action}, but delete nothing in ${path} by hand. Running nodes then recover by themselves.`;
+  return `${action}, but delete nothing in ${path} by hand; \`devcluster prune\` offers what can go there. Running nodes then recover by themselves.`;
 }

@@ -31,7 +31,11 @@ export async function lookUp(cluster: Cluster, name: string, type: RecordType): 
       if (reply) return reply;
       await askOwn();
     } catch (error) {
-      failure = error;
+      const message = `No DNS answer for ${name} ${type}: Mesos-DNS at ${address} doesn't answer`;
+      const hint = 'See `devcluster status`.';
+      failure = isForwarded(plan, name)
+        ? new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint, cause: error })
+        : error;
       continue;
     }
     const { upstream, hint } = describeUpstream(cluster, name);
@@ -58,7 +62,10 @@ function describeUpstream({ plan, site }: Cluster, name: string): { upstream: st
   const [, ofZone] = Object.entries(zones).find(([zone]) => isWithin(name, zone)) ?? [];
   const servers = ofZone ?? resolvers;
   if (servers.length === 0)
-    return { upstream: 'the nameservers in /etc/resolv.conf', hint: "Check this machine's network." };
+    return {
+      upstream: 'the nameservers in /etc/resolv.conf',
+      hint: "Check this machine's network, and that the file lists any.",
+    };
   const upstream = servers.join(', ');
   return !ofZone && upstream === site.resolvers?.join(', ')
     ? { upstream, hint: "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers." }

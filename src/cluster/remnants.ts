@@ -76,10 +76,12 @@ async function foundClusters(context: ClusterContext): Promise<FoundCluster[]> {
 async function reasonOf(context: ClusterContext, name: string): Promise<Reason | undefined> {
   try {
     const record = await context.records.read(name);
-    if (!record) return { why: 'it has a folder, but no record' };
+    if (!record) return { why: `it has a folder, but no record${restoredBy(name)}` };
     if (record.owner && !isOwnerAlive(record.owner)) return { why: 'the test that created it has ended' };
     if (record.phase !== 'creating') return undefined;
-    return record.hasData ? { why: 'its last `up` did not finish', keepData: true } : { why: 'it was never ready' };
+    // Its nodes may have started all the same, and been used since.
+    const keepData = record.hasData === true || (await hasPersistentVolumes(context, name));
+    return { why: `its \`up\` did not finish${restoredBy(name)}`, keepData };
   } catch (error) {
     if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: error.message };
     // The record of a newer version, or one that can't be read right now, may belong to a cluster that is in use.
@@ -88,19 +90,26 @@ async function reasonOf(context: ClusterContext, name: string): Promise<Reason |
   }
 }
 
+const restoredBy = (name: string) => ` (\`devcluster up -c ${name}\` would repair it)`;
+
 async function volumesOf(
-  { records }: ClusterContext,
+  context: ClusterContext,
   name: string,
   found: readonly FoundCluster[],
 ): Promise<Remnant['data']> {
   if (found.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
+  return (await hasPersistentVolumes(context, name)) ? 'persistent volumes' : 'none';
+}
+
+/** Only finds those of nodes that are local processes. */
+async function hasPersistentVolumes({ records }: ClusterContext, name: string): Promise<boolean> {
   const list = (folder: string) => readdir(folder).catch(() => []);
   const { nodesDir } = records.paths.cluster(name);
   for (const node of await list(nodesDir)) {
     const roles = join(nodesDir, node, 'data', 'mesos-agent', 'volumes', 'roles');
-    for (const role of await list(roles)) if ((await list(join(roles, role))).length > 0) return 'persistent volumes';
+    for (const role of await list(roles)) if ((await list(join(roles, role))).length > 0) return true;
   }
-  return 'none';
+  return false;
 }
 
 async function isIdle({ records }: ClusterContext, name: string): Promise<boolean> {

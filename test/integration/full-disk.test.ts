@@ -85,6 +85,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     const other = ['-c', 'other'];
     await place.json('up', ...other, '--nodes', '1', '--only', 'zookeeper');
     disk.fill('inodes');
+    expect((await place.run('doctor')).stdout).toContain('The disk is full: no inodes are left');
     expect(await place.json('down', ...other)).toEqual({ name: 'other', removed: true });
     expect((await place.run('status', ...other)).code).toBe(5);
   });

@@ -47,14 +47,22 @@ function copier(
 ): () => Promise<void> {
   const read = readerOf(mesos, sandbox);
   let offset = 0;
+  let isInLine = false;
   return async () => {
     for (;;) {
       const { text, next, dropped } = await readPiece(read, stream, offset);
       if (next === offset) return;
       offset = next;
-      if (dropped > 0) onOutput(`${droppedNotice(dropped, stream)}\n`, 'stderr');
+      if (dropped > 0) {
+        // The rest of this line is gone, and the next output is no part of it.
+        if (isInLine) onOutput('\n', stream);
+        isInLine = false;
+        onOutput(`${droppedNotice(dropped, stream)}\n`, 'stderr');
+      }
       const own = stream === 'stderr' ? withoutAgentLines(text) : text;
-      if (own) onOutput(own, stream);
+      if (!own) continue;
+      isInLine = !own.endsWith('\n');
+      onOutput(own, stream);
     }
   };
 }

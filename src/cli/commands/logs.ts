@@ -86,7 +86,8 @@ async function taskLogs(context: CommandContext, destination: Destination, part:
   const why = async () =>
     reasonOf(appId(name), marathon, async () => mesos, cluster?.plan, cluster && askLostNodes(cluster));
   const reason = part.startsWith('app:') ? await why().catch(() => undefined) : undefined;
-  context.progress.note(reason === undefined ? `${name} has no output yet.` : `${name} has no output yet: ${reason}`);
+  const none = `${name} has no output, or none that its agents still list.`;
+  context.progress.note(reason === undefined ? none : `${name} has no output: ${reason}`);
 }
 
 async function oneTask(

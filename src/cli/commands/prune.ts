@@ -76,7 +76,7 @@ function amountOf({ count, bytes }: { count: number; bytes: number }): string {
 }
 
 function describeSandboxes(cluster: ClusterSandboxes): string {
-  return `${cluster.name}: only ${amountOf(cluster)}, output included; the cluster and its volumes stay`;
+  return `${cluster.name}: ${amountOf(cluster)} can be removed, with their output; the cluster and its volumes stay`;
 }
 
 function noteSkipped({ progress }: CommandContext, { name, skipped }: ClusterSandboxes): void {

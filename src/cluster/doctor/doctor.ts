@@ -11,6 +11,7 @@ import { findPrograms } from '../../runtime/process/programs.ts';
 import { describeContention } from '../../support/contention.ts';
 import { messageOf } from '../../support/errors.ts';
 import { openFileView } from '../../support/file-view.ts';
+import { describeFullDisk, findFullDisk, fullDiskHint } from '../full-disk.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 
 export interface DoctorInput {
@@ -77,6 +78,8 @@ function nearestFolder(path: string): string {
 }
 
 async function checkDisk(root: string): Promise<Finding> {
+  const full = await findFullDisk(root);
+  if (full) return { state: 'failure', title: describeFullDisk(full), hint: fullDiskHint(full) };
   const { bavail, bsize } = await statfs(nearestFolder(root));
   const free = Math.round((bavail * bsize) / megabyte);
   if (free >= 500) return { state: 'ok', title: `${free} MB free on the disk` };

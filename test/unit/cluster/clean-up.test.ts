@@ -123,11 +123,13 @@ it('down --keep-data keeps data whose record is lost', async () => {
 });
 
 describe('prune', () => {
+  const unfinished = 'test: its `up` did not finish (`devcluster up -c test` would repair it)';
+
   it('takes a kept cluster whose up was killed back to kept', async () => {
     await keepData();
     await failToBringUp(true);
     const remnants = await findRemnants(context);
-    expect(remnants.map(describeRemnant)).toEqual(['test: its last `up` did not finish; its data is kept']);
+    expect(remnants.map(describeRemnant)).toEqual([`${unfinished}; its data is kept`]);
     expect(await removeRemnant(context, remnants[0]!)).toBe(true);
     expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
     expect(await findRemnants(context)).toEqual([]);
@@ -136,9 +138,11 @@ describe('prune', () => {
   it('says when volumes would be deleted', async () => {
     await failToBringUp(true);
     const lines = async () => (await findRemnants(context)).map(describeRemnant);
-    expect(await lines()).toEqual(['test: it was never ready']);
+    expect(await lines()).toEqual([unfinished]);
     await addVolume();
-    expect(await lines()).toEqual(['test: it was never ready; its persistent volumes will be deleted']);
+    expect(await lines()).toEqual([`${unfinished}; its data is kept`]);
+    await rm(recordFile());
+    expect(await lines()).toEqual([expect.stringMatching(/no record .*; its persistent volumes will be deleted$/)]);
     runtime.found = [{ name: 'test', parts: '3 volumes', hasVolumes: true }];
     expect(await lines()).toEqual([expect.stringContaining('its Docker volumes will be deleted')]);
   });

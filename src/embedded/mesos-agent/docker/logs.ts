@@ -126,7 +126,7 @@ interface Copy {
 }
 
 const missingOutput =
-  "devcluster: older output may be missing: Docker dropped it for the budget before the node's agent had read it";
+  'devcluster: older output may be missing: Docker rotated its log (budgets.output) before the agent had read it';
 
 /** Without a stored position, all that the file has got since the container's start is from the container. */
 function loadPosition(sandbox: string, name: Stream, file: FileHandle, start: number): LogPosition {
