@@ -230,8 +230,8 @@ a killed node back.`,
     name: 'prune',
     group: 'cluster',
     summary: 'remove leftovers of dead clusters and ended tasks',
-    details: `Leftovers are clusters that never got ready, whose test has ended, or whose record is damaged or lost. Other clusters only
-lose the sandboxes of ended tasks, with the output in them; running tasks and persistent volumes are left alone.
+    details: `Leftovers are clusters that never got ready, whose test has ended, or whose record is damaged or lost. Other
+clusters only lose the sandboxes of ended tasks, with their output; running tasks and persistent volumes stay.
 All is listed first, and removed when you agree; --test and --yes don't ask. Without a terminal, sandboxes stay unless
 you pass --yes.`,
     options: [
