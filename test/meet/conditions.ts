@@ -57,7 +57,8 @@ export const conditions = {
     const pid = await hostThatLeads(user, 'marathon');
     const prlimit = (...args: string[]) => execFileSync('prlimit', [`--pid=${pid}`, ...args], { encoding: 'utf8' });
     const before = prlimit('--nofile', '--output=SOFT', '--noheadings').trim();
-    prlimit('--nofile=16:');
+    // Fewer than it has open, but above the descriptor that libuv keeps in reserve for refusing connections.
+    prlimit('--nofile=32:');
     return async () => prlimit(`--nofile=${before}:`);
   },
 } satisfies Record<string, Condition>;

@@ -122,12 +122,18 @@ test('the result of a check outlives a restart of the agent', async () => {
 test('the processes of a pod report their states in order, and end together', async () => {
   const { master } = scene;
   await start();
+  const go = join(scene.work.path, 'go');
   master.send({
     type: 'LAUNCH_GROUP',
     framework: framework(),
     executor: { executor_id: { value: 'pod' } },
-    tasks: [commandTask('lasting', 'sleep 1000'), commandTask('failing', 'exit 3')],
+    tasks: [
+      commandTask('lasting', 'sleep 1000'),
+      commandTask('failing', `until [ -e ${go} ]; do sleep 0.05; done; exit 3`),
+    ],
   });
+  await master.update('lasting', 'TASK_RUNNING');
+  await writeFile(go, '');
   expect((await master.update('failing', 'TASK_FAILED')).message).toBe('Command exited with status 3');
   const last = await master.update('lasting', 'TASK_KILLED');
   expect(last.container_status).toEqual({
