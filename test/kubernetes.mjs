@@ -13,7 +13,7 @@ if (!programs || !['etcd', 'kube-apiserver'].every((name) => existsSync(join(pro
   DEVCLUSTER_KUBERNETES=~/kubernetes/bin npm run test:kubernetes`);
   process.exit(1);
 }
-const { status } = spawnSync('npx', ['vitest', 'run', '--project', 'unit', '--update', 'test/unit/kubernetes'], {
+const { status } = spawnSync('npx', ['vitest', 'run', '--update', 'test/unit/kubernetes'], {
   stdio: 'inherit',
   env: { ...process.env, DEVCLUSTER_KUBERNETES: programs },
 });

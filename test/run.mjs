@@ -13,8 +13,6 @@ import { checks } from '../scripts/check.mjs';
 import { root, runSteps } from '../scripts/steps.mjs';
 import { ShortReporter } from './support/short-reporter.mjs';
 
-const quickProjects = ['unit', 'conformance', 'fuzz', 'smoke'];
-
 const { values, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: {
@@ -32,7 +30,7 @@ const vitest = await createVitest('test', {
   root,
   watch: false,
   reporters: [new ShortReporter()],
-  ...(!values.all && { project: quickProjects, tagsFilter: ['!slow'] }),
+  ...(!values.all && { project: ['main'], tagsFilter: ['!slow'] }),
 });
 try {
   await vitest.standalone();

@@ -25,14 +25,7 @@ const count = files.reduce(
 console.log(`${count} properties, ${minutes} minutes, seed ${seed}`);
 const { status } = spawnSync(
   process.execPath,
-  [
-    'node_modules/vitest/vitest.mjs',
-    'run',
-    '--project',
-    'fuzz',
-    '--no-file-parallelism',
-    ...files.map((name) => `test/fuzz/${name}`),
-  ],
+  ['node_modules/vitest/vitest.mjs', 'run', '--no-file-parallelism', ...files.map((name) => `test/fuzz/${name}`)],
   {
     cwd: new URL('../..', import.meta.url),
     stdio: 'inherit',
