@@ -271,7 +271,10 @@ describe('a running cluster', () => {
     const { stdout } = await place.run('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MARATHON_URL');
     expect(stdout).toMatch(/^node-2 http:\/\//);
     expect((await place.run('exec', 'node-2', '--', 'sh', '-c', 'exit 42')).code).toBe(42);
-    expect((await place.run('exec', 'node-2', '--', 'no-such-program-here')).code).toBe(3);
+    expect(await place.run('exec', 'node-2', '--', 'no-such-program-here')).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining("There is no program 'no-such-program-here' on the PATH"),
+    });
   });
 
   it('stops and starts single services and nodes', async () => {

@@ -140,6 +140,7 @@ describe('devcluster run', () => {
     await untilNothingIsLeft();
     const absent = await place.run('run', '--nodes', '1', '--json', '--', 'no-such-program');
     expect([absent.code, JSON.parse(absent.stdout).error.code]).toEqual([3, 'COMMAND_NOT_STARTED']);
+    expect(JSON.parse(absent.stdout).error.message).toBe("There is no program 'no-such-program' on the PATH");
     await untilNothingIsLeft();
   });
 

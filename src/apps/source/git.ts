@@ -2,7 +2,8 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { lstat, readFile, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { DevclusterError, systemCode } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { isMissingProgram } from '../../support/program-path.ts';
 
 /** Facts about the deployed source, for templates and labels. */
 export interface GitFacts {
@@ -107,7 +108,7 @@ function git(folder: string, args: readonly string[], input = ''): Promise<Buffe
 
 function explain(error: unknown, folder: string): DevclusterError {
   const { said = '' } = error as { said?: string };
-  if (systemCode(error) === 'ENOENT')
+  if (isMissingProgram(error, 'git'))
     return new DevclusterError('missing', 'NO_GIT', '`git` is not on the PATH', {
       hint: 'Install git, or leave {{git.…}} and {{image}} out of the definition.',
       cause: error,

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { isMissingProgram } from '../../support/program-path.ts';
 import type { GitFacts } from './git.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
@@ -159,7 +160,7 @@ async function docker(args: readonly string[], options: ProgramOptions): Promise
   const result = await child;
   options.signal.throwIfAborted();
   if (result.exitCode !== undefined) return { code: result.exitCode, lines };
-  const missing = systemCode(result.cause) === 'ENOENT';
+  const missing = isMissingProgram(result.cause, 'docker');
   throw new DevclusterError(
     'missing',
     'NO_DOCKER',

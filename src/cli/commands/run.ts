@@ -12,7 +12,8 @@ import { runVariable } from '../../fixture/run-variable.ts';
 import { environmentOf, newName, startLoaded } from '../../fixture/start.ts';
 import { defaultArtifacts, type TestRun } from '../../fixture/test-run.ts';
 import { pastProxy } from '../../runtime/past-proxy.ts';
-import { DevclusterError, exitCodes, systemCode } from '../../support/errors.ts';
+import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { isMissingProgram } from '../../support/program-path.ts';
 import { clusterFlags, readConfiguration } from '../configuration.ts';
 import { argumentList, type CommandContext, textOption } from '../spec.ts';
 
@@ -97,7 +98,7 @@ async function execute({ signal }: CommandContext, command: readonly string[], e
     throw new DevclusterError(
       'missing',
       'COMMAND_NOT_STARTED',
-      systemCode(error) === 'ENOENT'
+      isMissingProgram(error, file, env.PATH)
         ? `There is no program '${file}' on the PATH`
         : `'${file}' can't be run: ${String(error)}`,
       { hint: 'Give a program and its arguments after --, or `sh -c` and a line.', cause: error },

@@ -2,9 +2,10 @@ import { constants } from 'node:os';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { readTaskRecord } from '../../protocols/mesos/task-processes.ts';
 import { surroundingsOf } from '../../protocols/mesos/task-surroundings.ts';
-import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { enterView } from '../../support/file-view.ts';
 import { isAlive } from '../../support/process.ts';
+import { isMissingProgram } from '../../support/program-path.ts';
 import { nodeEnvironment } from '../node-environment.ts';
 import type { TaskPlace } from '../types.ts';
 
@@ -29,7 +30,7 @@ export async function execOnNode(
   const result = await execa(first, others, { ...place, stdio: 'inherit', reject: false });
   if (result.exitCode !== undefined) return result.exitCode;
   if (result.signal) return 128 + constants.signals[result.signal as NodeJS.Signals];
-  const missing = systemCode(result.cause) === 'ENOENT';
+  const missing = isMissingProgram(result.cause, first, place.env.PATH);
   throw new DevclusterError(
     'missing',
     'COMMAND_NOT_STARTED',
@@ -56,7 +57,7 @@ async function placeOf({ id, sandbox }: TaskPlace) {
     });
   });
   const { TERM } = process.env;
-  const env = { ...(TERM === undefined ? {} : { TERM }), ...environment };
+  const env: Record<string, string> = { ...(TERM === undefined ? {} : { TERM }), ...environment };
   const place = { cwd: sandbox, env, extendEnv: false };
   const within = enterView(record.leader.pid, sandbox);
   if (uid === process.getuid?.()) return { within, ...place };

@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Clock } from '../../../support/clock.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { signalPid } from '../../../support/process.ts';
+import { isNotOnPath } from '../../../support/program-path.ts';
 import { type Environment, taskPath } from '../tasks/environment.ts';
 
 /** A system program that reads or writes untrusted files. */
@@ -132,7 +133,7 @@ export function startProgram(program: Program): RunningProgram {
       stop();
       if (code === 0) fed.then(resolve, reject);
       else if (killedBy === 'SIGXFSZ' && limits) reject(tooMuch(limits));
-      else reject(new ProgramError(explain(command[0], code ?? killedBy, words)));
+      else reject(new ProgramError(explain(program, code ?? killedBy, words)));
     });
     if (signal.aborted) abort();
   });
@@ -174,7 +175,9 @@ function tooMuch({ mostBytes }: ProgramLimits): ProgramError {
   return new ProgramError(`it needs more than the ${Math.round(mostBytes / 2 ** 20)} MB of disk that this agent has`);
 }
 
-function explain(name: string, status: number | string | null, words: string): string {
-  if (status === 127) return `the program '${name}' is not installed`;
+function explain({ command: [name], environment }: Program, status: number | string | null, words: string): string {
+  // A shell that has passed a folder of the PATH that it may not search reports a lack of permission.
+  if (status === 127 || (status === 126 && isNotOnPath(name, environment.PATH)))
+    return `the program '${name}' is not installed`;
   return `${name} exited with status ${status}: ${words.trim()}`;
 }

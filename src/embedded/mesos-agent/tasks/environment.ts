@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { allocationRole } from '../../../protocols/mesos/resources.ts';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
 import type { CommandInfo, Resource } from '../../../protocols/mesos/types.ts';
+import { isUnsearchable } from '../../../support/program-path.ts';
 
 export type Environment = Record<string, string>;
 
@@ -34,11 +35,12 @@ const standardPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 
 /**
  * The PATH of tasks: the agent's own (or its host process's), with the standard folders and that of this Node.js added,
- * so that a task finds common tools however the cluster was started.
+ * so that a task finds common tools however the cluster was started. Folders that this user may not search are left out:
+ * with them, shells report a program that doesn't exist as "Permission denied".
  */
 export function taskPath(given: string | undefined): string {
   const folders = [...(given ?? '').split(':'), ...standardPath.split(':'), dirname(process.execPath)];
-  return [...new Set(folders.filter((folder) => folder.startsWith('/')))].join(':');
+  return [...new Set(folders.filter((folder) => folder.startsWith('/') && !isUnsearchable(folder)))].join(':');
 }
 
 /** The agent's libprocess id. */

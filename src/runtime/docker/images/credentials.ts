@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import type { AuthConfig } from 'dockerode';
-import { DevclusterError, systemCode, valueOr } from '../../../support/errors.ts';
+import { DevclusterError, valueOr } from '../../../support/errors.ts';
+import { isMissingProgram } from '../../../support/program-path.ts';
 import { type DockerConfig, dockerConfigFolder, readDockerConfig } from '../engine/docker-config.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -52,7 +53,7 @@ function askHelper(name: string, registry: string, env: Variables): Promise<Auth
       ['get'],
       { timeout: 10_000, env: env as NodeJS.ProcessEnv },
       (error, stdout) => {
-        if (error && systemCode(error) === 'ENOENT')
+        if (isMissingProgram(error, `docker-credential-${name}`, env.PATH))
           return reject(
             new DevclusterError('missing', 'NO_CREDENTIAL_HELPER', `docker-credential-${name} is not on the PATH`, {
               hint: "The docker command's config.json names it (credsStore or credHelpers): install it, or remove the line.",
