@@ -26,6 +26,17 @@ function hasOpenssl(): boolean {
 }
 
 const none = skipped(await engineAnswers(), 'pulling images', 'no Docker engine answers');
+/** Registries at loopback addresses are trusted in any case. */
+const ownAddress = Object.values(networkInterfaces())
+  .flatMap((each) => each ?? [])
+  .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
+const noUntrusted =
+  none ||
+  skipped(
+    ownAddress !== undefined && hasOpenssl(),
+    "a registry that isn't trusted",
+    'it needs openssl, and an address besides loopback',
+  );
 
 describe.skipIf(none)('images of real programs', () => {
   const docker = new Docker();
@@ -189,12 +200,8 @@ describe.skipIf(none)('images of real programs', () => {
     await expect(pull).rejects.toMatchObject({ code: 'REGISTRY_UNREACHABLE', kind: 'missing' });
   });
 
-  it('are refused when the engine does not trust the registry', async () => {
-    const address = Object.values(networkInterfaces())
-      .flatMap((each) => each ?? [])
-      .find(({ family, internal }) => family === 'IPv4' && !internal)?.address;
-    // Those at loopback addresses are trusted in any case.
-    if (address === undefined || !hasOpenssl()) return;
+  it.skipIf(noUntrusted)('are refused when the engine does not trust the registry', async () => {
+    const address = ownAddress!;
     const [key, cert] = [join(folder, 'key.pem'), join(folder, 'cert.pem')];
     const subject = ['-subj', `/CN=${address}`, '-addext', `subjectAltName=IP:${address}`];
     const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '2'];

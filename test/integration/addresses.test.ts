@@ -1,20 +1,24 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { chmod, chown, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { chmod, chown, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { ClusterPlan, PortName } from '../../src/plan/types.ts';
+import { fileError } from '../../src/runtime/places/file-error.ts';
 import { overlaps } from '../../src/runtime/places/places.ts';
 import { systemCode } from '../../src/support/errors.ts';
+import { skipped } from '../support/skipped.ts';
 import { freePorts } from '../unit/runtime/sites.ts';
 import { bundle, contextOf, urlOf } from './fake-host/index.ts';
 
 /** A user without root's permissions: if the tests run as root, `nobody`; else their user. */
 const plain = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
-const another = process.getuid?.() === 0 ? { uid: 65_533, gid: 65_533 } : {};
+const another = { uid: 65_533, gid: 65_533 };
+const notRoot = skipped(plain.uid !== undefined, 'clusters of two users', 'only root can be somebody else');
+const noFullDevice = skipped(existsSync('/dev/full'), 'the error of a full disk', 'there is no /dev/full');
 
 type Up = ClusterPlan & { remarks: string[]; folder: string };
 type Failed = { error: { kind: string; code: string; message: string; hint: string } };
@@ -89,18 +93,15 @@ describe("a user without root's permissions", () => {
   });
 
   it("gets an error when the state folder can't be written", async () => {
-    if (plain.uid === undefined) return;
     const stateHome = join(folder, 'closed');
-    await mkdir(stateHome, { mode: 0o755 });
+    await mkdir(stateHome, { mode: 0o555 });
     const { error } = await run<Failed>('up', 'closed', plain, { stateHome });
     expect(error).toMatchObject({ kind: 'missing', code: 'NOT_WRITABLE' });
     expect(error.hint).toContain('XDG_STATE_HOME');
   });
 
-  it('gets an error when the disk is full', async () => {
-    if (!existsSync('/dev/full')) return;
-    const { fileError } = await import('../../src/runtime/places/file-error.ts');
-    const full = await import('node:fs/promises').then(({ writeFile }) => writeFile('/dev/full', 'x').catch((e) => e));
+  it.skipIf(noFullDevice)('gets an error when the disk is full', async () => {
+    const full = await writeFile('/dev/full', 'x').catch((error) => error);
     expect(fileError(full, '/state')).toMatchObject({ kind: 'missing', code: 'NO_SPACE' });
   });
 });
@@ -118,19 +119,17 @@ describe('another program on 0.0.0.0 at a standard port', () => {
   });
 });
 
-describe('clusters of two users', () => {
+describe.skipIf(notRoot)('clusters of two users', () => {
   it('run at the same time without conflicts', async () => {
     const one = await up('both', plain);
     const two = await up('both', another);
     await expectWorking(one);
     await expectWorking(two);
     const nodes = [...one.nodes, ...two.nodes];
-    if (another.uid !== undefined) expect(new Set(nodes.map(({ site }) => site.address)).size).toBe(6);
+    expect(new Set(nodes.map(({ site }) => site.address)).size).toBe(6);
     const ranges = nodes.map(({ site }) => site.taskPorts);
     for (const [i, range] of ranges.entries())
-      for (const other of ranges.slice(i + 1))
-        if (another.uid !== undefined) expect(overlaps(range, other)).toBe(false);
-    if (another.uid === undefined) return;
+      for (const other of ranges.slice(i + 1)) expect(overlaps(range, other)).toBe(false);
     expect(await run('down', 'both', plain)).toEqual({});
     await expectWorking(two);
   });
