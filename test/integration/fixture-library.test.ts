@@ -124,6 +124,11 @@ describe('a cluster of three nodes', () => {
   it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
     await cluster.node('node-2').kill();
     expect((await cluster.status()).nodes[1]).toMatchObject({ state: 'failed' });
+    // If it had the leading master, Marathon gets no offers for as long as the deployment below may take.
+    await cluster.waitFor(async () => {
+      const { frameworks, slaves } = await cluster.mesos.state();
+      return frameworks.some(({ active }) => active) && slaves.filter(({ active }) => active).length >= 2;
+    });
     const there = job('there', { constraints: [['node', 'CLUSTER', 'node-2']] });
     expect((await errorOf(cluster.deploy(there, { timeoutMs: 2000 }))).message).toContain('node-2 is down');
     await cluster.reset();
