@@ -23,7 +23,7 @@ describe.skipIf(
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([launch(), place.json('up', '--no-samples')]);
+    [browser] = await Promise.all([launch(program), place.json('up', '--no-samples')]);
     const { endpoints } = await place.json<{ endpoints: { marathon: string } }>('status');
     const headers = { 'Content-Type': 'application/json' };
     const made = await fetch(`${endpoints.marathon}/v2/apps`, {

@@ -23,6 +23,23 @@ const crashing = {
 // A busy machine takes long for each page.
 const patienceMs = 60_000;
 
+const chosenStart = (page: Page) => page.getByRole('combobox', { name: 'Start' }).inputValue();
+
+/** @param pages of the crashing app's group, and of the app. Left open, they would slow down all other tests. */
+async function watchAndClose(pages: readonly Page[]): Promise<{ moves: string[]; start: string }> {
+  try {
+    const moves = (await Promise.all(pages.map(movesIn30Seconds))).flat();
+    const start = await chosenStart(pages[1]!);
+    await pages[1]!.getByRole('region', { name: 'stderr' }).getByText('Error: no database').waitFor();
+    return { moves, start };
+  } finally {
+    for (const page of pages) {
+      await page.unrouteAll({ behavior: 'ignoreErrors' });
+      await page.close();
+    }
+  }
+}
+
 describe.skipIf(
   skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
 )('the console', { timeout: 5 * patienceMs }, () => {
@@ -31,25 +48,25 @@ describe.skipIf(
   let marathon: string;
   let url: string;
   const open: Page[] = [];
-  /** Pages that are watched while the other tests run. */
-  const watched: Page[] = [];
-  /** The task whose output they show. */
+  /** The task whose output the watched pages show at first. */
   let firstStart: string;
-  const chosenStart = () => watched[1]!.getByRole('combobox', { name: 'Start' }).inputValue();
+  /** What they did in 30 s, while the first tests ran. */
+  let watching: ReturnType<typeof watchAndClose>;
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([launch(), place.json('up', '--no-samples')]);
+    [browser] = await Promise.all([launch(program), place.json('up', '--no-samples')]);
     ({ url } = await place.json<{ url: string }>('open'));
     marathon = (await place.json<{ endpoints: { marathon: string } }>('status')).endpoints.marathon;
     await deploy(crashing);
+    const watched: Page[] = [];
     for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash']) {
       const page = await newPage();
       await page.goto(`${url}/${hash}`);
       await page.getByText('Error: no database').first().waitFor();
       watched.push(page);
     }
-    firstStart = await chosenStart();
+    firstStart = await chosenStart(watched[1]!);
     const since = Date.now() / 1000;
     // As after a change of the master: the new one doesn't know earlier tasks yet.
     for (const page of watched)
@@ -61,6 +78,9 @@ describe.skipIf(
         return route.fulfill({ response, json: { tasks: tasks.filter(isNew) } });
       });
     for (const page of watched) await watchMoves(page);
+    watching = watchAndClose(watched);
+    // Its test reports a failure.
+    watching.catch(() => {});
     open.length = 0;
   }, 5 * patienceMs);
   afterEach(async ({ task }) => {
@@ -178,6 +198,26 @@ describe.skipIf(
     await page.getByRole('link', { name: 'crash' }).first().click();
     await seen(page, 'Loading…');
     expect(await page.getByText(/Nothing on|wrote nothing/).count()).toBe(0);
+  });
+
+  it('an app that was suspended is resumed with as many instances as before, whatever other apps wait for', async () => {
+    await deploy({ id: '/rested', ...sleeper, instances: 2 });
+    const page = await visit('#/apps/%2Frested');
+    await seen(page, '2 of 2 run');
+    // Why others crash stays unknown.
+    await page.route(/\/mesos\/tasks/, () => {});
+    await page.getByRole('button', { name: 'Suspend' }).click();
+    await seen(page, '0 of 0 run');
+    await page.getByRole('button', { name: 'Resume' }).click();
+    await seen(page, '2 of 2 run');
+    await page.getByRole('link', { name: 'Definition', exact: true }).click();
+    await page.getByRole('textbox').getByText('"instances": 2').waitFor();
+  });
+
+  it('for 30 s of a crash loop, nothing moves under the mouse', async () => {
+    // No later test needs the crash loop, which keeps the cluster and every page busy.
+    onTestFinished(() => ask('DELETE', 'apps/loop/crash?force=true'));
+    expect(await watching).toEqual({ moves: [], start: firstStart });
   });
 
   describe('a definition', () => {
@@ -313,20 +353,6 @@ describe.skipIf(
       await page.getByRole('row', { name: /exited with 4/ }).waitFor();
       await page.getByRole('button', { name: 'Go back to the last version that ran' }).click();
       await page.locator('header .condition', { hasText: 'running' }).waitFor();
-    });
-
-    it('that was suspended is resumed with as many instances as before, whatever other apps wait for', async () => {
-      await deploy({ id: '/rested', ...sleeper, instances: 2 });
-      const page = await visit('#/apps/%2Frested');
-      await seen(page, '2 of 2 run');
-      // Why others crash stays unknown.
-      await page.route(/\/mesos\/tasks/, () => {});
-      await page.getByRole('button', { name: 'Suspend' }).click();
-      await seen(page, '0 of 0 run');
-      await page.getByRole('button', { name: 'Resume' }).click();
-      await seen(page, '2 of 2 run');
-      await page.getByRole('link', { name: 'Definition', exact: true }).click();
-      await page.getByRole('textbox').getByText('"instances": 2').waitFor();
     });
 
     it('has the output of all its instances in one stream, whose search is in the address', async () => {
@@ -466,12 +492,6 @@ describe.skipIf(
     await seen(page, 'Copied');
     expect(await page.evaluate('navigator.clipboard.readText()')).toBe('devcluster --cluster demo node pause node-1');
     await cleanUp();
-  });
-
-  it('for 30 s of a crash loop, nothing moves under the mouse', async () => {
-    for (const page of watched) expect(await movesIn30Seconds(page)).toEqual([]);
-    expect(await chosenStart()).toBe(firstStart);
-    await watched[1]!.getByRole('region', { name: 'stderr' }).getByText('Error: no database').waitFor();
   });
 
   it('when the node that serves the page is cut off, the page says so, and moves to another one', async () => {

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 
-/** The browser's program: what DEVCLUSTER_CHROMIUM names, or the first one on the PATH. */
+/** The browser of tests: what DEVCLUSTER_CHROMIUM names, or the first one on the PATH. */
 export const program: string | undefined;
 
 /** @throws Error where there is none */
-export function launch(): Promise<Browser>;
+export function launch(executablePath?: string): Promise<Browser>;

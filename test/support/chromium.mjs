@@ -2,12 +2,16 @@
 import { chromium } from 'playwright-core';
 import { findProgram } from './find-program.mjs';
 
-export const program =
-  process.env.DEVCLUSTER_CHROMIUM ??
-  ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find((path) => path !== undefined);
+const find = (names) => process.env.DEVCLUSTER_CHROMIUM ?? names.map(findProgram).find((path) => path !== undefined);
+const browsers = ['chromium', 'chromium-browser', 'google-chrome'];
+const headlessShells = ['chromium-headless-shell', 'chrome-headless-shell'];
 
-export async function launch() {
-  if (!program) throw new Error('There is no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM');
+/** For tests. The headless shell has no window around each page, which takes more time than most tests. */
+export const program = find([...headlessShells, ...browsers]);
+
+/** By default the whole browser, as users have it. */
+export async function launch(executablePath = find([...browsers, ...headlessShells])) {
+  if (!executablePath) throw new Error('There is no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM');
   // Chromium refuses its sandbox to root. Nothing but the console and the tests' own apps is opened in it.
-  return chromium.launch({ executablePath: program, chromiumSandbox: process.getuid?.() !== 0 });
+  return chromium.launch({ executablePath, chromiumSandbox: process.getuid?.() !== 0 });
 }
