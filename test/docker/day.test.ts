@@ -29,7 +29,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   beforeAll(async () => {
     place = await createDockerWorkplace();
     await makeTinyImage(testEngine);
-    await place.json('up', '--no-samples');
+    await place.json('up', '--nodes', '1', '--no-samples');
   });
 
   afterAll(async () => {

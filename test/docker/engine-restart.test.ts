@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { httpCall } from '../../src/support/http-client.ts';
-import { type AppDocument, observe } from '../integration/observe.ts';
+import { observe } from '../integration/observe.ts';
+import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { type OwnEngine, startOwnEngine, whyNoOwnEngine } from './own-engine.ts';
@@ -27,12 +28,7 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     });
 
   /** The app is running, still or again. */
-  const appRuns = async () => {
-    for (;;) {
-      const [app] = await place.json<AppDocument[]>('apps');
-      if (app?.tasksRunning === 3) return;
-    }
-  };
+  const appRuns = () => until(observed.apps, ([app]) => app?.tasksRunning === 3);
 
   beforeAll(async () => {
     engine = await startOwnEngine();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { observe, type Status } from '../integration/observe.ts';
+import { observeInProcess, type Status } from '../integration/observe.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace, type Inspected } from './cluster.ts';
@@ -20,12 +20,12 @@ const zookeeper = `components: { zookeeper: { engine: mesos, image: '${testImage
 describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedded servers', () => {
   let place: DockerWorkplace;
   let made: StatusDocument;
-  let observed: ReturnType<typeof observe>;
+  let observed: ReturnType<typeof observeInProcess>;
 
   beforeAll(async () => {
     await buildTestImages(new Docker(), [testImages.zookeeper]);
     place = await createDockerWorkplace();
-    observed = observe(place);
+    observed = observeInProcess(place);
     await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
     made = await place.json<StatusDocument>('up', '--no-samples', '--pull', 'never');
   });
@@ -111,7 +111,7 @@ describe.skipIf(none)('a program whose container ends at once', () => {
     const place = await createDockerWorkplace();
     try {
       const wrong = `components: { zookeeper: { engine: mesos, image: '${testImages.zookeeper}', env: { ZOO_TICK_TIME: never } } }\n`;
-      await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${wrong}`);
+      await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\nnodes: 1\n${wrong}`);
       const { code, stdout } = await place.run('up', '--no-samples', '--pull', 'never', '--json');
       const { error } = JSON.parse(stdout) as { error: { code: string; message: string } };
       expect([code, error.code]).toEqual([3, 'CONFIG_REJECTED']);

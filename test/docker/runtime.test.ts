@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
-import { observe } from '../integration/observe.ts';
+import { observeInProcess } from '../integration/observe.ts';
+import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -16,11 +17,11 @@ const nodes = ['node-1', 'node-2', 'node-3'];
 describe.skipIf(none)('a cluster in Docker', () => {
   let place: DockerWorkplace;
   let made: StatusDocument;
-  let observed: ReturnType<typeof observe>;
+  let observed: ReturnType<typeof observeInProcess>;
 
   beforeAll(async () => {
     place = await createDockerWorkplace();
-    observed = observe(place);
+    observed = observeInProcess(place);
     made = await place.json<StatusDocument>('up', '--no-samples');
   });
 
@@ -264,16 +265,11 @@ describe.skipIf(none)('a cluster in Docker', () => {
   const whole = () => observed.statusUntil(({ state }) => state === 'running');
 
   const webTasks = async () =>
-    (await place.json<{ id: string; tasks: { host: string; ports: number[]; healthy: boolean }[] }[]>('apps')).find(
+    (await observed.apps<{ id: string; tasks: { host: string; ports: number[]; healthy: boolean }[] }>()).find(
       ({ id }) => id === '/web',
     )!.tasks;
 
-  async function healthyAgain(): Promise<void> {
-    for (;;) {
-      const tasks = await webTasks();
-      if (tasks.length === 3 && tasks.every(({ healthy }) => healthy)) return;
-    }
-  }
+  const healthyAgain = () => until(webTasks, (tasks) => tasks.length === 3 && tasks.every(({ healthy }) => healthy));
 });
 
 describe.skipIf(none)("a cluster in Docker that can't be created", () => {
@@ -333,7 +329,9 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   });
 
   it('reports the last lines of a service that fails, and leaves nothing behind', async () => {
-    const error = await refused('components: { mesos-master: { flags: { allocation_interval: nonsense } } }\n');
+    const error = await refused(
+      'nodes: 1\ncomponents: { mesos-master: { flags: { allocation_interval: nonsense } } }\n',
+    );
     expect(error).toMatchObject({ exit: 4, code: 'SERVICE_FAILED' });
     expect(error.message).toContain('allocation_interval');
   });
@@ -390,7 +388,7 @@ function nodeOf({ nodes: all }: { nodes: { name: string; state: string }[] }, na
 }
 
 function serviceOf(
-  { nodes: all }: Awaited<ReturnType<ReturnType<typeof observe>['status']>>,
+  { nodes: all }: Awaited<ReturnType<ReturnType<typeof observeInProcess>['status']>>,
   node: string,
   component: string,
 ) {

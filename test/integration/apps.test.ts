@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { observeInProcess } from './observe.ts';
 
 interface AppDocument {
   id: string;
@@ -16,12 +17,13 @@ interface AppDocument {
 }
 
 let place: Workplace;
-const app = async (id: string) => (await place.json<AppDocument[]>('apps')).find((candidate) => candidate.id === id);
+const app = async (id: string) =>
+  (await observeInProcess(place).apps<AppDocument>()).find((candidate) => candidate.id === id);
 const definition = (name: string, content: unknown) => writeFile(join(place.folder, name), JSON.stringify(content));
 
 beforeAll(async () => {
   place = await createWorkplace();
-  const up = await place.run('up', '--no-samples');
+  const up = await place.run('up', '--nodes', '1', '--no-samples');
   expect(up.code, up.stderr).toBe(0);
 });
 afterAll(() => place.close());

@@ -5,6 +5,7 @@ import { createServer, request, type Server } from 'node:http';
 import { join, sep } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { until } from '../support/eventually.ts';
 import { noFileViews } from '../support/file-views.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal, type Terminal, withoutEscapes } from '../support/terminal.ts';
@@ -241,14 +242,17 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     expect(inside.stdout).toBe('first\ndb\n');
     const finds = () => run('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
     // Mesos-DNS looks for new tasks every second.
-    while (!noFileViews && (await finds()).code !== 0);
+    if (!noFileViews) await until(finds, ({ code }) => code === 0);
     expect((await run('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
     expect((await run('open', '/shop/web')).stdout).toMatch(
       /^http:\/\/(127\.[\d.]+:\d+|web\.shop\..+\.localhost:\d+\/)\n$/,
     );
     await write('crash.json', '{"id":"/crash","cmd":"echo seen $RANDOM; exit 4","cpus":0.1,"mem":16}');
     await run('deploy', 'crash.json', '--no-wait');
-    for (;;) if ((await run('logs', 'app:/crash')).stdout.includes('seen')) break;
+    await until(
+      () => run('logs', 'app:/crash'),
+      ({ stdout }) => stdout.includes('seen'),
+    );
     await run('remove', '/crash', '--force');
   });
 

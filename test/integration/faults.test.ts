@@ -5,14 +5,14 @@ import { httpJson } from '../../src/support/http-client.ts';
 import { until } from '../support/eventually.ts';
 import { processesBelow } from '../support/task-processes.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { type AppDocument, observe, type Status } from './observe.ts';
+import { type AppDocument, observeInProcess, type Status } from './observe.ts';
 
 let place: Workplace;
-let observed: ReturnType<typeof observe>;
+let observed: ReturnType<typeof observeInProcess>;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  observed = observe(place);
+  observed = observeInProcess(place);
   const result = await place.run('up');
   expect(result.code, result.stderr).toBe(0);
 });
@@ -26,7 +26,7 @@ const movable = { id: '/movable', cmd: 'sleep 1000000', instances: 8, cpus: 0.01
  * next master has to find out whose agents are gone.
  */
 async function failLeader(fault: string): Promise<Status> {
-  const { nodes } = await observed.status();
+  const { nodes } = await observed.statusUntil((status) => status.nodes.some(leads('mesos-master')));
   const victim = nodes.find(leads('mesos-master'))!;
   const left = (await observed.hello())!.tasks.filter(({ node }) => node !== victim.name).map(({ id }) => id);
   expect((await place.run('node', fault, victim.name)).code).toBe(0);
@@ -36,7 +36,7 @@ async function failLeader(fault: string): Promise<Status> {
     apps.flatMap((app) => (app.id === name ? elsewhere(app) : [])).map(({ id }) => id);
   const apps = await until(
     // For a moment, no Marathon may lead.
-    () => place.json<AppDocument[]>('apps').catch(() => []),
+    () => observed.apps().catch(() => []),
     (found) =>
       found.some(({ id, tasksRunning }) => id === '/samples/hello' && tasksRunning === 2) &&
       runningOf(found, movable.id).length === movable.instances,
@@ -55,10 +55,26 @@ async function failLeader(fault: string): Promise<Status> {
 const leads = (component: string) => (node: Status['nodes'][number]) =>
   node.services.some((service) => service.component === component && service.leader && service.ready);
 
+const untilHelloRuns = () => until(observed.hello, (app) => app?.tasksRunning === 3);
+
 const untilWhole = async () => {
   await observed.statusUntil(({ state }) => state === 'running');
-  await until(observed.hello, (app) => app?.tasksRunning === 3);
+  await untilHelloRuns();
 };
+
+describe('a laptop that was suspended', () => {
+  it('has a working cluster again by itself, with the same tasks', async () => {
+    await untilHelloRuns();
+    const before = (await observed.hello())!.tasks.map(({ id }) => id).sort();
+    const pids = [...(await observed.hosts()), ...(await processesBelow(place.stateHome)).map(({ pid }) => pid)];
+    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    // Longer than every session and ping in the development timing, since this test is about being suspended.
+    await new Promise((resolve) => setTimeout(resolve, 7000));
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+    await untilWhole();
+    expect((await observed.hello())!.tasks.map(({ id }) => id).sort()).toEqual(before);
+  });
+});
 
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
   beforeAll(async () => {
@@ -124,13 +140,13 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
 
 describe('stop and start', () => {
   it('keeps data and apps', async () => {
-    const versions = (await place.json<AppDocument[]>('apps')).map(({ id }) => id).sort();
+    const versions = (await observed.apps()).map(({ id }) => id).sort();
     expect((await place.run('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
     expect(await processesBelow(place.stateHome)).toEqual([]);
     expect((await place.run('start')).code).toBe(0);
-    expect((await place.json<AppDocument[]>('apps')).map(({ id }) => id).sort()).toEqual(versions);
-    for (;;) if ((await observed.hello())?.tasksRunning === 3) break;
+    expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
+    await untilHelloRuns();
   });
 });
 

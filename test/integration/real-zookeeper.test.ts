@@ -5,7 +5,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { identify, readStat } from '../../src/support/process.ts';
 import { until } from '../support/eventually.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
+import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { observeInProcess } from './observe.ts';
 
 interface Status {
   state: string;
@@ -17,27 +19,18 @@ interface Status {
   }[];
 }
 
-interface AppDocument {
-  id: string;
-  tasksRunning: number;
-}
-
 const missing = realZooKeeperMissing();
-if (missing) console.log(`The real ZooKeeper under a cluster is not tested: ${missing}`);
+const none = skipped(missing === undefined, 'the real ZooKeeper under a cluster', missing ?? '');
 
 const configuration = 'version: 1\nsamples: false\ncomponents:\n  zookeeper: { engine: mesos }\n';
 const app = { id: '/sleeper', cmd: 'exec sleep 1000', instances: 3, cpus: 0.1, mem: 16 };
 
 let place: Workplace;
+let observed: ReturnType<typeof observeInProcess>;
 const status = () => place.json<Status>('status');
 
-const statusUntil = (satisfied: (found: Status) => boolean) => until(status, satisfied);
-
 const untilTasksRun = () =>
-  until(
-    () => place.json<AppDocument[]>('apps'),
-    (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances,
-  );
+  until(observed.apps, (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances);
 
 /** Pid of the Java that serves as a node's ZooKeeper. */
 function javaOf(node: string): number | undefined {
@@ -56,9 +49,10 @@ function javaOf(node: string): number | undefined {
 
 const hostOf = async (node: string) => (await status()).nodes.find(({ name }) => name === node)!.services[0]!.pid!;
 
-describe.skipIf(missing !== undefined)('the real ZooKeeper under embedded servers', () => {
+describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   beforeAll(async () => {
     place = await createWorkplace();
+    observed = observeInProcess(place);
     await writeFile(join(place.folder, 'devcluster.yml'), configuration);
     await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
     const result = await place.run('up');
@@ -93,13 +87,13 @@ describe.skipIf(missing !== undefined)('the real ZooKeeper under embedded server
     expect(readStat(java)?.state).toBe('T');
     expect((await place.run('node', 'resume', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).not.toBe('T');
-    await statusUntil(({ state }) => state === 'running');
+    await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('ends with its node, the others continue, and up repairs it', async () => {
     expect((await place.run('node', 'kill', 'node-2')).code).toBe(0);
     expect(javaOf('node-2')).toBeUndefined();
-    const found = await statusUntil(({ nodes }) =>
+    const found = await observed.statusUntil(({ nodes }) =>
       ['zookeeper', 'mesos-master', 'marathon'].every((component) =>
         nodes.some(({ services }) => services.some((service) => service.component === component && service.leader)),
       ),
@@ -114,7 +108,7 @@ describe.skipIf(missing !== undefined)('the real ZooKeeper under embedded server
   it('is restarted by its host when it ends', async () => {
     const java = javaOf('node-1')!;
     process.kill(java, 'SIGKILL');
-    await statusUntil(({ state }) => state === 'running' && ![undefined, java].includes(javaOf('node-1')));
+    await observed.statusUntil(({ state }) => state === 'running' && ![undefined, java].includes(javaOf('node-1')));
   });
 
   it('is replaced by the next up when its node host was killed', async () => {

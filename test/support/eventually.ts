@@ -7,13 +7,14 @@ export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
 }
 
 /**
- * Repeats the question until the answer is as expected, with pauses that leave the machine to others. The test's time
- * limit ends it.
+ * Repeats the question until the answer is as expected, with pauses that leave the machine to others: longer ones after
+ * a question that took long, such as a command. The test's time limit ends it.
  */
 export async function until<T>(ask: () => Promise<T>, satisfied: (answer: T) => boolean): Promise<T> {
   for (;;) {
+    const begun = performance.now();
     const answer = await ask();
     if (satisfied(answer)) return answer;
-    await sleep(100);
+    await sleep(Math.min(1000, 100 + 2 * (performance.now() - begun)));
   }
 }

@@ -85,6 +85,9 @@ export async function startRealZooKeeper(
       'java',
       [
         '-Xmx256m',
+        // These servers live for seconds, in which Java's optimising compiler and parallel collector only cost time.
+        '-XX:TieredStopAtLevel=1',
+        '-XX:+UseSerialGC',
         '-Dzookeeper.extendedTypesEnabled=true',
         ...Object.entries(properties).map(([key, value]) => `-D${key}=${value}`),
         '-cp',
