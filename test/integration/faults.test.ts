@@ -42,7 +42,9 @@ async function failLeader(fault: string): Promise<Status> {
       runningOf(found, movable.id).length === movable.instances,
   );
   // Nothing has happened to the tasks of other nodes.
-  expect(runningOf(apps, '/samples/hello').sort()).toEqual(left.sort());
+  const now = runningOf(apps, '/samples/hello').sort();
+  const logs = now.join() === left.sort().join() ? undefined : (await place.run('logs', '--tail', '40')).stdout;
+  expect(now, logs).toEqual(left);
   const found = await observed.statusUntil((status) =>
     (['zookeeper', 'mesos-master', 'marathon'] as const).every((component) =>
       status.nodes.some((node) => node.name !== victim.name && leads(component)(node)),
@@ -55,7 +57,7 @@ async function failLeader(fault: string): Promise<Status> {
 const leads = (component: string) => (node: Status['nodes'][number]) =>
   node.services.some((service) => service.component === component && service.leader && service.ready);
 
-const untilHelloRuns = () => until(observed.hello, (app) => app?.tasksRunning === 3);
+const untilHelloRuns = () => until(observed.hello, (app) => app?.tasksRunning === 3 && app.tasksHealthy === 3);
 
 const untilWhole = async () => {
   await observed.statusUntil(({ state }) => state === 'running');

@@ -17,6 +17,7 @@ export interface Status {
 export interface AppDocument {
   id: string;
   tasksRunning: number;
+  tasksHealthy: number;
   tasks: { id: string; node?: string; state: string }[];
 }
 
