@@ -24,7 +24,9 @@ const { values, positionals: filters } = parseArgs({
 });
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
 const build = 'node scripts/build.mjs && npm run --silent types';
-if (!values.built && !(await runSteps({ ...checks, build }))) process.exit(1);
+if (!values.built && !(await runSteps({ build }))) process.exit(1);
+// Beside the tests, which leave the cores idle while they wait for servers and timers.
+const checked = values.built || runSteps(checks);
 
 const vitest = await createVitest('test', {
   root,
@@ -38,6 +40,10 @@ try {
   if (specifications.length === 0) throw new Error(`No test file matches ${filters.join(' ')}`);
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications, true);
   if (unhandledErrors.length > 0 || !testModules.every((module) => module.ok())) process.exitCode = 1;
+  if (!(await checked)) {
+    console.error('✖ A check has failed; see above, or run `npm run check`.');
+    process.exitCode = 1;
+  }
   if (values.report !== undefined) writeFileSync(values.report, JSON.stringify(testModules.flatMap(resultsOf)));
 } finally {
   await vitest.exit();
