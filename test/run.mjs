@@ -28,6 +28,7 @@ if (!values.built && !(await runSteps({ build }))) process.exit(1);
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
 const checked = values.built || runSteps(checks);
 
+process.env.NODE_ENV ??= 'test';
 const vitest = await createVitest('test', {
   root,
   watch: false,

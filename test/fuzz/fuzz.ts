@@ -20,7 +20,7 @@ export interface Fuzzing<T> {
  * printed.
  */
 export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check }: Fuzzing<T>): void {
-  const seed = Number(chosenSeed ?? 1);
+  const seed = Number(chosenSeed ?? process.env.DEVCLUSTER_TEST_SEED ?? 1);
   const limits = seconds === undefined ? { numRuns: runs } : { numRuns: 1e9, interruptAfterTimeLimit: +seconds * 1000 };
   const timeout = seconds === undefined ? 60_000 : +seconds * 1000 + 120_000;
   test(

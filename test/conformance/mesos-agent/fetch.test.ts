@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { CommandUri, TaskInfo } from '../../../src/protocols/mesos/types.ts';
+import { skipped } from '../../support/skipped.ts';
 import { findTaskProcesses, killTasks } from '../../support/task-processes.ts';
 import {
   commandTask,
@@ -192,16 +193,19 @@ describe('untrusted archives', () => {
     expect(await readdir(join(work.path, 'outside'))).toEqual([]);
   });
 
-  test.each<[string, string, RegExp]>([
-    ['output', 'ln -s "$OUTSIDE" stdout', /'stdout' is not a file/],
-    ...(process.getuid?.() === 0
-      ? [['device', 'mknod null c 1 3', /device file 'null'/] as [string, string, RegExp]]
-      : []),
-  ])('are refused because of their content: %s', async (name, make, why) => {
+  async function expectRefused(name: string, make: string, why: RegExp): Promise<void> {
     launch(`brings-${name}`, 'true', [await pack(name, make)]);
     expect((await master.update(`brings-${name}`, 'TASK_FAILED')).message).toMatch(why);
     await expect.poll(() => readdir(sandboxOf(`brings-${name}`))).toEqual(['stderr']);
-  });
+  }
+
+  test('are refused if they replace the output by a link', () =>
+    expectRefused('output', 'ln -s "$OUTSIDE" stdout', /'stdout' is not a file/));
+
+  const notRoot = skipped(process.getuid?.() === 0, 'device files in archives', 'it needs root');
+  test.skipIf(notRoot)('are refused if they have a device file', () =>
+    expectRefused('device', 'mknod null c 1 3', /device file 'null'/),
+  );
 });
 
 describe('secrets', () => {

@@ -3,9 +3,11 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createNetlinkLookup } from '../../../src/embedded/access/netlink-lookup.ts';
 import type { Endpoint } from '../../../src/support/network.ts';
-import { skipped } from '../../support/skipped.ts';
+import { skipped, skippedWithout } from '../../support/skipped.ts';
 
-const none = skipped(process.platform === 'linux', 'sockets by netlink', 'only Linux has them');
+const none =
+  skipped(process.platform === 'linux', 'sockets by netlink', 'only Linux has them') ||
+  skippedWithout('perl', 'sockets by netlink');
 const host = '127.0.0.1';
 let server: Server;
 beforeAll(async () => {

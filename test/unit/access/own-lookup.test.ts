@@ -3,9 +3,11 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { createOwnLookup } from '../../../src/embedded/access/own-lookup.ts';
 import { readSystemTable } from '../../../src/embedded/access/socket-lookup.ts';
-import { skipped } from '../../support/skipped.ts';
+import { skipped, skippedWithout } from '../../support/skipped.ts';
 
-const none = skipped(process.platform === 'linux', "the system's table of sockets", 'only Linux has it');
+const none =
+  skipped(process.platform === 'linux', "the system's table of sockets", 'only Linux has it') ||
+  skippedWithout('perl', "the system's table of sockets");
 const host = '127.0.0.1';
 
 test.skipIf(none).each([

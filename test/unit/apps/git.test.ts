@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { gitFacts } from '../../../src/apps/source/git.ts';
 import { findDockerfile, imageName } from '../../../src/apps/source/image.ts';
+import { skippedWithout } from '../../support/skipped.ts';
 
 let folder: string;
 const git = (...args: string[]) =>
@@ -21,7 +22,7 @@ afterEach(() => {
   return rm(folder, { recursive: true });
 });
 
-describe('the source of a folder', () => {
+describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of a folder', () => {
   it('is its commit and branch, also from a folder below', async () => {
     git('init', '-q', '-b', 'topic/one');
     await writeFile(join(folder, 'a'), '1');
@@ -88,7 +89,7 @@ describe('the source of a folder', () => {
   });
 });
 
-describe('the image of a definition', () => {
+describe.skipIf(skippedWithout('git', 'the image of a definition'))('the image of a definition', () => {
   it('is that of the nearest Dockerfile, up to the top of the working tree', async () => {
     const deploy = join(folder, 'service', 'deploy');
     await mkdir(deploy, { recursive: true });

@@ -9,6 +9,7 @@ import { deployDefinitions } from '../../../src/cli/deploying/deploying.ts';
 import type { Destination } from '../../../src/cli/deploying/destination.ts';
 import type { CommandContext } from '../../../src/cli/spec.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
+import { skippedWithout } from '../../support/skipped.ts';
 
 it('a failure names what was not deployed after it', async () => {
   const warnings: string[] = [];
@@ -28,7 +29,9 @@ it('a failure names what was not deployed after it', async () => {
   expect(warnings).toEqual(['not deployed: /c, /d']);
 });
 
-it('two images never get the same name by --image', async () => {
+const noGit = skippedWithout('git', 'names of images');
+
+it.skipIf(noGit)('two images never get the same name by --image', async () => {
   const cwd = await realpath(await mkdtemp(join(tmpdir(), 'images-')));
   try {
     for (const name of ['api', 'web']) {

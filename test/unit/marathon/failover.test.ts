@@ -142,6 +142,6 @@ test('random requests, failures and changes of the leader end in the wanted stat
     fc.asyncProperty(fc.array(action, { maxLength: 5 }), ends, fc.nat(), async (actions, at, seed) => {
       await play(actions, at, seed);
     }),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 40 },
   );
 });
