@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
@@ -48,21 +48,29 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
   it('without space, names the disk, and recovers with its tasks', async () => {
     const tasks = (await appOf('old'))?.tasks.map(({ id }) => id);
     disk.fill('space');
-    // This is more than is left in the last block of ZooKeeper's log.
-    const big = { id: 'big', cmd: 'true', instances: 0, env: { TEXT: 'x'.repeat(20_000) } };
+    // Services release blocks, as with the key of a Marathon that ends; a disk that stays full takes those too.
+    const refill = setInterval(() => disk.fill('space'), 20);
+    onTestFinished(() => clearInterval(refill));
     const headers = { 'Content-Type': 'application/json' };
     const asked = new AbortController();
-    marathon('/v2/apps', { method: 'POST', headers, body: JSON.stringify(big), signal: asked.signal }).catch(() => {});
-    const reasons = async () => (await status()).nodes.flatMap(({ services }) => services.map(({ reason }) => reason));
-    await expect.poll(reasons, slowly).toContainEqual(expect.stringContaining('could not start'));
+    let writes = 0;
+    const reasonsAfterWrite = async () => {
+      // This is more than is left in the last block of ZooKeeper's log.
+      const big = { id: `big-${++writes}`, cmd: 'true', instances: 0, env: { TEXT: 'x'.repeat(20_000) } };
+      marathon('/v2/apps', { method: 'POST', headers, body: JSON.stringify(big), signal: asked.signal }).catch(
+        () => {},
+      );
+      return (await status()).nodes.flatMap(({ services }) => services.map(({ reason }) => reason));
+    };
+    await expect.poll(reasonsAfterWrite, slowly).toContainEqual(expect.stringContaining('could not start'));
     asked.abort();
-    disk.fill('space');
     const fullDisk = { path: join(disk.path, 'devcluster'), lacks: 'space' };
     expect(await status()).toMatchObject({ state: 'degraded', fullDisk });
     expect((await place.run('status')).stdout).toContain(`The disk is full: no space is left for ${fullDisk.path}`);
     const { error } = JSON.parse((await place.run('up', '--json')).stdout);
     expect(error).toMatchObject({ code: 'DISK_FULL', details: { fullDisk } });
     expect(error.hint).toContain('delete nothing in');
+    clearInterval(refill);
     await expectRecovery();
     expect((await appOf('old'))?.tasks.map(({ id }) => id)).toEqual(tasks);
   });
