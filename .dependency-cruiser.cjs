@@ -1,11 +1,12 @@
 /**
- * The layers, top to bottom. A layer imports any lower one, with two walls: cluster never imports apps, and
- * embedded imports only migrations, protocols and support, and is imported by nobody.
+ * The layers, top to bottom. A layer imports any lower one, except that cli and fixture don't import each other, nor do
+ * apps and cluster, and that embedded is imported by nobody.
  */
 const layers = [
   'console',
   'cli',
   'fixture',
+  'operations',
   'apps',
   'cluster',
   'runtime',
@@ -29,7 +30,14 @@ module.exports = {
   forbidden: [
     ...upward,
     {
-      name: 'cluster-and-apps-meet-only-in-cli-and-fixture',
+      // What both need belongs in operations.
+      name: 'cli-does-not-know-fixture',
+      severity: 'error',
+      from: { path: '^src/cli/' },
+      to: { path: '^src/fixture/' },
+    },
+    {
+      name: 'cluster-does-not-know-apps',
       severity: 'error',
       from: { path: '^src/cluster/' },
       to: { path: '^src/apps/' },
