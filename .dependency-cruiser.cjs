@@ -1,3 +1,9 @@
+const swc = require('@swc/core');
+
+// dependency-cruiser has no option that turns on JSX in swc, and fails on .tsx files without it.
+const { parseFileSync } = swc;
+swc.parseFileSync = (file, options) => parseFileSync(file, { ...options, tsx: file.endsWith('.tsx') });
+
 /**
  * The layers, top to bottom. A layer imports any lower one, except that cli and fixture don't import each other, nor do
  * apps and cluster, and that embedded is imported by nobody.
@@ -76,12 +82,9 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    // The parser doesn't know JSX. What the console's components may import, the compiler checks: there are no types of
-    // Node.js for them.
-    exclude: '[.]tsx$',
     parser: 'swc',
     tsPreCompilationDeps: true,
 
-    enhancedResolveOptions: { extensions: ['.ts', '.js', '.json'] },
+    enhancedResolveOptions: { extensions: ['.ts', '.tsx', '.js', '.json'] },
   },
 };

@@ -21,7 +21,7 @@ function checksOfChanges() {
   const created = git('ls-files', '--others', '--exclude-standard', '-z');
   const files = [...differing(), ...created];
   // A forbidden import or a cycle can only begin in a file whose imports have changed.
-  const importing = [...differing('-Gimport|from '), ...created].filter((file) => /^src\/.*\.ts$/.test(file));
+  const importing = [...differing('-Gimport|from '), ...created].filter((file) => /^src\/.*\.tsx?$/.test(file));
   const quoted = (paths) => paths.map((path) => `'${path.replaceAll("'", "'\\''")}'`).join(' ');
   const lint = files.includes('biome.json') ? '.' : quoted(files);
   const cruise = files.includes('.dependency-cruiser.cjs') ? 'src' : quoted(importing);
