@@ -8,10 +8,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { writeBuildStamp } from './build-stamp.mjs';
+import { bundledPackages } from './bundled-packages.mjs';
 import { buildCachedBundle } from './cached-bundle.mjs';
 import { buildConsole } from './console.mjs';
 import { writeLicences } from './licences.mjs';
 import { rehearse } from './rehearsal.mjs';
+import { writeSbom } from './sbom.mjs';
 import { stubbedPackages } from './stubbed-packages.mjs';
 import { checkedModules, writeVersionCheck } from './version-check.mjs';
 
@@ -79,7 +81,9 @@ try {
   ]);
   await writeVersionCheck(root, fresh);
   const metafiles = bundles.map(({ metafile }) => metafile);
-  await writeLicences(root, metafiles, join(fresh, 'licences.txt'));
+  const packages = await bundledPackages(root, metafiles);
+  await writeLicences(packages, join(fresh, 'licences.txt'));
+  await writeSbom(root, packages, join(fresh, 'sbom.cdx.json'));
   await writeBuildStamp(root, fresh);
   // The declarations are made by another program, whenever it is asked to.
   await moveIfThere(join(dist, 'types'), join(fresh, 'types'));

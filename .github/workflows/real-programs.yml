@@ -7,6 +7,18 @@ on:
 permissions:
   contents: read
 jobs:
+  # Users' `npm audit` can't see the packages inside the bundles.
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci
+      - run: npm run audit:bundled
   suite:
     runs-on: ubuntu-latest
     timeout-minutes: 45
