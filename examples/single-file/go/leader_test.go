@@ -1,0 +1,19 @@
+// devcluster run --nodes 1 -- go test leader_test.go
+package example
+
+import (
+	"net/http"
+	"os"
+	"testing"
+)
+
+func TestLeader(t *testing.T) {
+	answer, err := http.Get(os.Getenv("MARATHON_URL") + "/v2/leader")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		t.Fatalf("no leader: %s", answer.Status)
+	}
+}

@@ -1,0 +1,23 @@
+// web.test.js: npx jest
+const { startCluster } = require('devcluster');
+
+jest.setTimeout(60_000); // for hooks, too
+
+let cluster;
+beforeAll(async () => {
+  cluster = await startCluster({ nodes: 1 });
+});
+afterAll(() => cluster?.stop());
+
+test('the app answers', async () => {
+  await cluster.deploy({
+    id: 'web',
+    cmd: `exec node -e "http.createServer((q, s) => s.end('hello')).listen(process.env.PORT0, process.env.HOST)"`,
+    cpus: 0.1,
+    mem: 64,
+    healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+  });
+  const { tasks } = await cluster.waitFor('web');
+  const answer = await fetch(`http://${tasks[0].host}:${tasks[0].ports[0]}/`);
+  expect(await answer.text()).toBe('hello');
+});

@@ -1,0 +1,30 @@
+// web.js: npx mocha web.js
+const assert = require('node:assert/strict');
+const { startCluster } = require('devcluster');
+
+describe('the app', function () {
+  this.timeout(60_000); // for hooks, too
+
+  let cluster;
+  before(async () => {
+    cluster = await startCluster({ nodes: 1 });
+  });
+  after(() => cluster?.stop());
+  afterEach(async function () {
+    if (this.currentTest.state === 'failed')
+      await cluster.report(`test-results/${this.currentTest.title}`, { failed: true });
+  });
+
+  it('answers', async () => {
+    await cluster.deploy({
+      id: 'web',
+      cmd: `exec node -e "http.createServer((q, s) => s.end('hello')).listen(process.env.PORT0, process.env.HOST)"`,
+      cpus: 0.1,
+      mem: 64,
+      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+    });
+    const { tasks } = await cluster.waitFor('web');
+    const answer = await fetch(`http://${tasks[0].host}:${tasks[0].ports[0]}/`);
+    assert.equal(await answer.text(), 'hello');
+  });
+});

@@ -1,0 +1,30 @@
+// web.spec.js: npx playwright test
+const { expect, test } = require('@playwright/test');
+const { startCluster } = require('devcluster');
+
+test.describe.configure({ timeout: 60_000 });
+
+let cluster;
+test.beforeAll(async () => {
+  test.setTimeout(60_000);
+  cluster = await startCluster({ nodes: 1 });
+});
+test.afterAll(() => cluster?.stop());
+// biome-ignore lint/correctness/noEmptyPattern: Playwright requires a pattern for the fixtures
+test.afterEach(async ({}, testInfo) => {
+  if (testInfo.status !== testInfo.expectedStatus)
+    await cluster.report(testInfo.outputPath('devcluster'), { failed: true });
+});
+
+test('the app answers', async () => {
+  await cluster.deploy({
+    id: 'web',
+    cmd: `exec node -e "http.createServer((q, s) => s.end('hello')).listen(process.env.PORT0, process.env.HOST)"`,
+    cpus: 0.1,
+    mem: 64,
+    healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+  });
+  const { tasks } = await cluster.waitFor('web');
+  const answer = await fetch(`http://${tasks[0].host}:${tasks[0].ports[0]}/`);
+  expect(await answer.text()).toBe('hello');
+});
