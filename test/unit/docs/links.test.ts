@@ -3,7 +3,7 @@ import { dirname, join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../../..');
-const pages = ['', 'docs/', 'docs/development/']
+const pages = ['', 'docs/', 'docs/development/', 'examples/vitest/']
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}${name}`))
   .filter((name) => name.endsWith('.md'));
 const textOf = (page: string) => readFileSync(join(root, page), 'utf8').replace(/^```.*?^```/gms, '');
@@ -12,12 +12,10 @@ describe.for(pages)('%s', (page) => {
   const text = textOf(page);
 
   it('has links that lead somewhere', () => {
-    const links = [...text.matchAll(/\]\((?!\w+:)([^)#]*)(?:#([^)]*))?\)/g)];
-    const broken = links.filter(([, path = '', heading]) => {
-      const to = path === '' ? page : posix.join(dirname(page), path);
-      return !existsSync(join(root, to)) || (heading !== undefined && !anchorsOf(to).has(heading));
-    });
-    expect(broken.map(([link]) => link)).toEqual([]);
+    const broken = linksOf(page).filter(
+      ({ to, heading }) => !existsSync(join(root, to)) || (heading !== undefined && !anchorsOf(to).has(heading)),
+    );
+    expect(broken).toEqual([]);
   });
 
   it('names source files that there are', () => {
@@ -37,6 +35,42 @@ it.each([
 const sources = ['src', 'scripts', 'test', 'examples'].flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
 );
+
+describe('the package', () => {
+  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { files: string[] };
+  const isShipped = (path: string) =>
+    existsSync(join(root, path)) && files.some((entry) => `${path}/`.startsWith(`${entry}/`));
+
+  it('has the pages that messages name', () => {
+    const named = ['src', 'templates']
+      .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .flatMap((entry) => readFileSync(join(entry.parentPath, entry.name), 'utf8').split('\n'))
+      // Comments also cite the pages of other projects.
+      .filter((line) => !/^\s*(\/?\*|\/\/)/.test(line))
+      .flatMap((line) => [...line.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
+    expect(named.length).toBeGreaterThan(0);
+    const missing = named.filter(
+      ([, page = '', heading]) => !isShipped(page) || (heading !== undefined && !anchorsOf(page).has(heading)),
+    );
+    expect(missing.map(([name]) => name)).toEqual([]);
+  });
+
+  it('has the pages for users, and all that they link to', () => {
+    const forUsers = pages.filter((page) => /^(README\.md|CHANGELOG\.md|docs\/[^/]+)$/.test(page));
+    const needed = forUsers.flatMap((page) => [page, ...linksOf(page).map(({ to }) => to)]);
+    expect(needed.filter((path) => !isShipped(path))).toEqual([]);
+  });
+});
+
+/** The links and pictures of a page that stay within the repository, with paths from its root. */
+function linksOf(page: string): { to: string; heading: string | undefined }[] {
+  const links = textOf(page).matchAll(/(?:\]\(|\bsrc(?:set)?=")(?!\w+:)([^)"#]*)(?:#([^)"]*))?[)"]/g);
+  return [...links].map(([, path = '', heading]) => ({
+    to: path === '' ? page : posix.join(dirname(page), path),
+    heading,
+  }));
+}
 
 /** What GitHub calls the headings of a page. */
 function anchorsOf(page: string): Set<string> {
