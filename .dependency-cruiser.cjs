@@ -82,6 +82,7 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
+    // dependency-cruiser can't use the API of TypeScript 7; swc sees type-only imports too.
     parser: 'swc',
     tsPreCompilationDeps: true,
 

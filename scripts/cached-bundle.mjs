@@ -14,6 +14,7 @@ const options = {
   bundle: true,
   platform: 'node',
   target: 'node20.17',
+  // Node.js starts faster without its loader for ES modules.
   format: 'cjs',
   charset: 'ascii',
   logLevel: 'warning',
@@ -43,6 +44,7 @@ export async function buildCachedBundle({ entry, name, dist, earlier }) {
     write: false,
   });
   const [bundle] = outputFiles;
+  // V8 checks only the length of a cache's source, so the names have its hash.
   const hash = createHash('sha256').update(bundle.contents).digest('hex').slice(0, 16);
   const bundleFile = `${name}-${hash}.cjs`;
   // V8 refuses the cache of another version, so each has its own.

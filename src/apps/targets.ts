@@ -29,7 +29,10 @@ export const ownCluster = 'local';
 
 const namePattern = /^[a-z][a-z0-9-]{0,30}$/;
 
-/** `$XDG_CONFIG_HOME/devcluster/targets.json`; it holds passwords, so it is of mode 0600. */
+/**
+ * `$XDG_CONFIG_HOME/devcluster/targets.json`; it holds passwords, so it is of mode 0600. It isn't in the state folder,
+ * because targets outlive `down`.
+ */
 export function targetsFile(env: Readonly<Record<string, string | undefined>>): string {
   const config = env.XDG_CONFIG_HOME && isAbsolute(env.XDG_CONFIG_HOME) ? env.XDG_CONFIG_HOME : undefined;
   return join(config ?? join(homeFolder(env), '.config'), 'devcluster', 'targets.json');

@@ -64,7 +64,10 @@ export async function removeRemnant(context: ClusterContext, { name, data }: Rem
   return isRemnant;
 }
 
-/** What the runtimes have of clusters, with or without a record. */
+/**
+ * What the runtimes have of clusters, with or without a record. In Docker, only clusters whose record would belong to
+ * this user count, so other people's containers and those of `generate compose` are never touched.
+ */
 async function foundClusters(context: ClusterContext): Promise<FoundCluster[]> {
   const docker = await context.survey({ runtime: 'auto' });
   const kinds = docker?.available ? (['process', 'docker'] as const) : (['process'] as const);

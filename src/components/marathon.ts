@@ -79,7 +79,10 @@ function realMarathon({ place, config }: ComponentContext): {
   };
 }
 
-/** Marathon's switches take no value: `--name` turns one on, `--disable_name` off. */
+/**
+ * Marathon's switches take no value: `--name` turns one on, `--disable_name` off. Flags aren't passed as variables,
+ * because the start script splits their values at spaces.
+ */
 function toArguments(name: string, value: string | true): string[] {
   if (value === true || value === 'true') return [`--${name}`];
   if (value === 'false') return [`--disable_${name}`];

@@ -70,6 +70,9 @@ const usualStartMs = 5000;
 /**
  * Makes a change and waits for the deployment that it starts, through Marathon's events, and until there is proof that
  * its apps run. The event stream is opened before the change, so that no event is missed.
+ *
+ * Crashes from before the deployment don't count, since what the app lacked may be there now. Nor does it give up on a
+ * crashing app while another app of the deployment is starting, since it may depend on that one.
  * @returns `failed` if another deployment replaced it
  * @throws DevclusterError deployment / DEPLOYMENT_FAILED if waiting longer won't help, DEPLOYMENT_TIMEOUT, both with
  *   the reasons why the apps don't run; errors of the change itself

@@ -9,7 +9,10 @@ export interface PastEnd {
 /** Returns undefined for tasks that nobody remembers. */
 export type EndOf = (taskId: string) => PastEnd | undefined;
 
-/** @param tasks as a master lists them in `/state` and `/tasks` */
+/**
+ * How earlier tasks ended, according to Mesos: Marathon keeps only the last failure of an app.
+ * @param tasks as a master lists them in `/state` and `/tasks`
+ */
 export function pastEnds(
   tasks: readonly { id: string; state: string; statuses: readonly { state: string; timestamp: number }[] }[],
 ): EndOf {

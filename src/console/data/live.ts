@@ -253,7 +253,10 @@ async function moveOn(): Promise<void> {
   if (next && failures >= 2) moveTo(next.origin);
 }
 
-/** Opens the same page of another node's console, unless a draft would be lost. */
+/**
+ * Opens the same page of another node's console, unless a draft would be lost. The address doesn't carry the apps: it
+ * stays in the browser's history, and definitions hold passwords.
+ */
 function moveTo(origin: string): void {
   if (drafts.size > 0) return;
   const seen = JSON.stringify([cluster.peek(), happenings.peek()]);

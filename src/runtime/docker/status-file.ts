@@ -8,7 +8,10 @@ import { statusOf } from './engine/errors.ts';
 /** How often to retry if the file is replaced while the engine reads it. */
 const mostTries = 5;
 
-/** The last status of the node host in a container; undefined if there is none yet. */
+/**
+ * The last status of the node host in a container; undefined if there is none yet. Copying a file out of a container
+ * costs Docker far more than reading a log, so this is for when a service doesn't answer.
+ */
 export function readStatus(docker: Docker, container: string): Promise<NumberedStatus | undefined> {
   return readJsonFile(docker, container, inContainer.statusFile);
 }

@@ -54,6 +54,9 @@ export interface ImageOptions {
 
 /**
  * The image with the embedded servers, built and checked if the engine doesn't have it for this build.
+ *
+ * The tag's hash covers the size and time of the Node.js binary, not its content: reading that would take longer than
+ * the rest of `up`.
  * @returns its reference
  * @throws DevclusterError
  */
