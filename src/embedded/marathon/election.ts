@@ -1,5 +1,5 @@
 import type { ZooKeeperClient } from '../../protocols/zookeeper/client.ts';
-import { createLatchObserver, createLeaderLatch } from '../../protocols/zookeeper/latch.ts';
+import { createLeaderLatch } from '../../protocols/zookeeper/latch.ts';
 import type { Acl } from '../../protocols/zookeeper/records.ts';
 import type { Clock } from '../../support/clock.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -40,20 +40,17 @@ export function joinElection(options: ElectionOptions): Election {
   let elected = false;
   let serving = false;
   const setElected = (now: boolean) => {
-    if (now === elected) return;
+    const was = elected;
     elected = now;
-    if (now) options.onElected();
-    else options.onDefeated();
+    if (now && !was) options.onElected();
+    if (was && !now) options.onDefeated();
     changed();
   };
 
-  const latch = options.ha ? createLeaderLatch({ client, path, id, acl, log }) : undefined;
-  const observer = options.ha ? createLatchObserver({ client, path, clock, log }) : undefined;
-  latch?.onChange(setElected);
-  observer?.onChange(changed);
+  const latch = options.ha ? createLeaderLatch({ client, path, id, acl, clock, log, onChange: setElected }) : undefined;
   if (!latch) queueMicrotask(() => setElected(true));
 
-  const leader = () => (options.ha ? (elected ? id : observer?.leader) : id);
+  const leader = () => (latch && !elected ? latch.leader : id);
   return {
     get leader() {
       return leader();
@@ -82,7 +79,6 @@ export function joinElection(options: ElectionOptions): Election {
     onChange: (listener) => void listeners.add(listener),
     async close() {
       serving = false;
-      observer?.close();
       await latch?.close();
     },
   };

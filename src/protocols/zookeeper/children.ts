@@ -3,7 +3,6 @@ import { coalesce } from '../../support/coalesce.ts';
 import type { Logger } from '../../support/logger.ts';
 import type { ZooKeeperClient } from './client-types.ts';
 import { ifThere, isZooKeeperError } from './errors.ts';
-import type { Acl } from './records.ts';
 
 export interface Child {
   name: string;
@@ -140,19 +139,6 @@ export function followLeader<T>(
       follower.close();
     },
   };
-}
-
-/** Creates a sequential node of this session, and its parents if they are missing. @returns its path */
-export async function joinQueue(
-  client: ZooKeeperClient,
-  node: { path: string; prefix: string; data: string | Buffer; acl: readonly Acl[] },
-): Promise<string> {
-  const { path, prefix, data, acl } = node;
-  const create = () => client.create(childPath(path, prefix), data, { mode: 'ephemeralSequential', acl });
-  const created = await ifThere(create());
-  if (created !== undefined) return created;
-  await client.ensurePath(path, acl);
-  return create();
 }
 
 export function childPath(path: string, name: string): string {

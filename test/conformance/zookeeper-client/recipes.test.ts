@@ -6,9 +6,10 @@ import {
   toMasterInfo,
 } from '../../../src/protocols/mesos/leader.ts';
 import type { MasterInfo } from '../../../src/protocols/mesos/types.ts';
+import { bySequence } from '../../../src/protocols/zookeeper/children.ts';
 import { createZooKeeperClient, type ZooKeeperClient } from '../../../src/protocols/zookeeper/client.ts';
 import { createContender } from '../../../src/protocols/zookeeper/group.ts';
-import { createLatchObserver, createLeaderLatch } from '../../../src/protocols/zookeeper/latch.ts';
+import { createLeaderLatch } from '../../../src/protocols/zookeeper/latch.ts';
 import { systemClock } from '../../../src/support/clock.ts';
 import { silentLogger } from '../../../src/support/logger.ts';
 import { createNetwork, type Network } from '../../../src/support/network.ts';
@@ -171,36 +172,49 @@ function suite(startTarget: () => Promise<Target>): void {
 
   function marathon(id: string) {
     const { zk, network } = start();
-    const latch = createLeaderLatch({ client: zk, path: `${path()}/leader-curator`, id, log });
+    const latchPath = `${path()}/leader-curator`;
     const changes: boolean[] = [];
-    latch.onChange((leads) => changes.push(leads));
+    const onChange = (leads: boolean) => void (leads !== (changes.at(-1) ?? false) && changes.push(leads));
+    const latch = createLeaderLatch({ client: zk, path: latchPath, id, clock, log, onChange });
     open.push(() => latch.close());
-    return { zk, network, latch, changes };
+    const queue = async () => {
+      const names = bySequence(await zk.getChildren(latchPath), '-');
+      return Promise.all(names.map(async (name) => String((await zk.getData(`${latchPath}/${name}`)).data)));
+    };
+    return { zk, network, latch, changes, queue };
   }
+
+  it('a participant joins if its connection is lost before the group exists', async () => {
+    const { zk, network, latch, queue } = marathon('a:8080');
+    // The latch has sent its create by now.
+    const cancel = zk.onState((state) => {
+      if (state !== 'connected') return;
+      cancel();
+      queueMicrotask(() => {
+        network.cut([server]);
+        network.cut([]);
+      });
+    });
+    await eventually(() => expect(latch.hasLeadership).toBe(true));
+    expect(await queue()).toEqual(['a:8080']);
+  });
 
   it('a latch has one leader, and the next in the queue follows it', async () => {
     const a = marathon('a:8080');
     await eventually(() => expect(a.latch.hasLeadership).toBe(true));
     const b = marathon('b:8080');
-    await eventually(async () => expect(await a.latch.participants()).toHaveLength(2));
+    await eventually(async () => expect(await a.queue()).toHaveLength(2));
     const c = marathon('c:8080');
-    await eventually(async () => expect(await a.latch.participants()).toHaveLength(3));
-    expect(await c.latch.participants()).toEqual([
-      { id: 'a:8080', isLeader: true },
-      { id: 'b:8080', isLeader: false },
-      { id: 'c:8080', isLeader: false },
-    ]);
+    await eventually(async () => expect(await a.queue()).toHaveLength(3));
+    expect(await c.queue()).toEqual(['a:8080', 'b:8080', 'c:8080']);
     const nodes = (await a.zk.getChildren(`${path()}/leader-curator`)).sort();
     for (const node of nodes) expect(node).toMatch(/^_c_[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-latch-\d{10}$/);
-    const { zk } = start();
-    const observer = createLatchObserver({ client: zk, path: `${path()}/leader-curator`, clock, log });
-    open.push(() => observer.close());
-    await eventually(() => expect(observer.leader).toBe('a:8080'));
+    await eventually(() => expect(c.latch.leader).toBe('a:8080'));
     await b.latch.close();
     expect(c.latch.hasLeadership).toBe(false);
     await a.latch.close();
     await eventually(() => expect(c.latch.hasLeadership).toBe(true));
-    await eventually(() => expect(observer.leader).toBe('c:8080'));
+    await eventually(() => expect(c.latch.leader).toBe('c:8080'));
     expect([a.changes, b.changes, c.changes]).toEqual([[true, false], [], [true]]);
   });
 
@@ -212,7 +226,7 @@ function suite(startTarget: () => Promise<Target>): void {
     for (const id of ['a:8080', 'b:8080'])
       await former.create(`${path}/former-latch-`, id, { mode: 'ephemeralSequential' });
     for (const id of ['a:8080', 'b:8080']) {
-      const latch = createLeaderLatch({ client: zk, path, id, log });
+      const latch = createLeaderLatch({ client: zk, path, id, clock, log, onChange() {} });
       open.push(() => latch.close());
     }
     await eventually(async () =>
@@ -224,13 +238,13 @@ function suite(startTarget: () => Promise<Target>): void {
     const a = marathon('a:8080');
     await eventually(() => expect(a.latch.hasLeadership).toBe(true));
     const b = marathon('b:8080');
-    await eventually(async () => expect(await a.latch.participants()).toHaveLength(2));
+    await eventually(async () => expect(await a.queue()).toHaveLength(2));
     a.network.cut([server]);
     await eventually(() => expect(a.latch.hasLeadership).toBe(false));
     expect(b.latch.hasLeadership).toBe(false);
     await eventually(() => expect(b.latch.hasLeadership).toBe(true));
     a.network.cut([]);
-    await eventually(async () => expect(await b.latch.participants()).toHaveLength(2));
+    await eventually(async () => expect(await b.queue()).toHaveLength(2));
     expect(a.changes).toEqual([true, false]);
   });
 
@@ -238,16 +252,11 @@ function suite(startTarget: () => Promise<Target>): void {
     const a = marathon('a:8080');
     await eventually(() => expect(a.latch.hasLeadership).toBe(true));
     const b = marathon('b:8080');
-    await eventually(async () => expect(await a.latch.participants()).toHaveLength(2));
+    await eventually(async () => expect(await a.queue()).toHaveLength(2));
     const latchPath = `${path()}/leader-curator`;
     const first = (await b.zk.getChildren(latchPath)).sort((x, y) => Number(x.slice(-10)) - Number(y.slice(-10)))[0];
     await b.zk.delete(`${latchPath}/${first}`);
     await eventually(() => expect(b.latch.hasLeadership).toBe(true));
-    await eventually(async () =>
-      expect(await b.latch.participants()).toEqual([
-        { id: 'b:8080', isLeader: true },
-        { id: 'a:8080', isLeader: false },
-      ]),
-    );
+    await eventually(async () => expect(await b.queue()).toEqual(['b:8080', 'a:8080']));
   });
 }
