@@ -1,102 +1,66 @@
-import { hostname as systemHostname } from 'node:os';
-
-import { type FlagDefaults, named, readMesosFlags } from '../../protocols/mesos/flags.ts';
+import { flag, hidden, ignored, isOn, optional, readMesosFlags } from '../../protocols/mesos/flags.ts';
 import { parseZkUrl } from '../../protocols/mesos/leader.ts';
 import type { DomainInfo } from '../../protocols/mesos/types.ts';
 import { readSettings } from '../../protocols/server-settings.ts';
-import { FlagError } from '../../support/flags.ts';
+import { messageOf } from '../../support/errors.ts';
+import { FlagError, parseDuration } from '../../support/flags.ts';
 import type { ClusterSettings } from './core/model.ts';
 
 /**
- * Every flag of the real master, with the default that /flags shows; null means none. Those that have no effect here
- * (authentication, authorization, modules, …) are accepted and shown, so that one command line works for both. Source:
+ * With the common ones, the tables here have every flag of the real master. Durations are milliseconds. Source:
  * src/master/flags.cpp of Apache Mesos and a recorded /flags.
  */
-const defaults: FlagDefaults = {
-  acls: null,
-  advertise_ip: null,
-  advertise_port: null,
-  agent_ping_timeout: '15secs',
-  agent_removal_rate_limit: null,
-  agent_reregister_timeout: '10mins',
-  allocation_interval: '1secs',
-  allocator: 'hierarchical',
-  allocator_agent_recovery_factor: '0.8',
-  allocator_recovery_timeout: '10mins',
-  authenticate_agents: 'false',
-  authenticate_frameworks: 'false',
-  authenticate_http_frameworks: 'false',
-  authenticate_http_readonly: 'false',
-  authenticate_http_readwrite: 'false',
-  authentication_v0_timeout: '15secs',
-  authenticators: 'crammd5',
-  authorizers: 'local',
-  cluster: null,
-  credentials: null,
-  domain: null,
-  external_log_file: null,
-  fair_sharing_excluded_resource_names: null,
-  filter_gpu_resources: 'true',
-  firewall_rules: null,
-  framework_sorter: 'drf',
-  help: 'false',
-  hooks: null,
-  hostname: null,
-  hostname_lookup: 'true',
-  http_authenticators: 'basic',
-  http_framework_authenticators: null,
-  initialize_driver_logging: 'true',
-  ip: null,
-  ip_discovery_command: null,
-  log_auto_initialize: 'true',
-  log_dir: null,
-  logbufsecs: '0',
-  logging_level: 'INFO',
-  master_contender: null,
-  master_detector: null,
-  max_agent_ping_timeouts: '5',
-  max_completed_frameworks: '50',
-  max_completed_tasks_per_framework: '1000',
-  max_executors_per_agent: null,
-  max_operator_event_stream_subscribers: '1000',
-  max_unreachable_tasks_per_framework: '1000',
-  memory_profiling: 'false',
-  min_allocatable_resources: 'cpus:0.01|mem:32',
-  modules: null,
-  modules_dir: null,
-  offer_constraints_re2_max_mem: '4KB',
-  offer_constraints_re2_max_program_size: '100',
-  offer_timeout: null,
-  port: '5050',
-  publish_per_framework_metrics: 'true',
-  quiet: 'false',
-  quorum: null,
-  rate_limits: null,
-  recovery_agent_removal_limit: '100%',
-  registry: 'replicated_log',
-  registry_fetch_timeout: '1mins',
-  registry_gc_interval: '15mins',
-  registry_max_agent_age: '2weeks',
-  registry_max_agent_count: '102400',
-  registry_store_timeout: '20secs',
-  registry_strict: 'false',
-  require_agent_domain: 'false',
-  role_sorter: 'drf',
-  roles: null,
-  root_submissions: 'true',
-  version: 'false',
-  webui_dir: null,
-  weights: null,
-  whitelist: null,
-  work_dir: null,
-  zk: null,
-  zk_session_timeout: '10secs',
+const serverFlags = {
+  /** Undefined: it leads without an election. */
+  zk: optional('zk', parseZkUrl),
+  /** How many masters are a majority. */
+  quorum: optional('quorum', integer(1)),
+  /** 0: any free one. */
+  port: flag('port', '5050', integer(0, 65535)),
+  advertisePort: optional('advertise_port', integer(1, 65535)),
+  cluster: optional('cluster', String),
+  registry: flag('registry', 'replicated_log', String),
+  workDir: optional('work_dir', String),
+  domain: optional('domain', readDomain),
+  maxOperatorStreams: flag('max_operator_event_stream_subscribers', '1000', integer(1)),
+  credentialsFile: hidden(optional('credentials', String)),
 };
 
-/** Never shown. */
-const hidden = new Set(['credentials']);
+/** Whether each realm needs HTTP basic credentials. */
+const realmFlags = {
+  readonly: flag('authenticate_http_readonly', 'false', isOn),
+  readwrite: flag('authenticate_http_readwrite', 'false', isOn),
+  frameworks: flag('authenticate_http_frameworks', 'false', isOn),
+};
 
-/** The parsed flags. Durations are milliseconds. */
+/** The flags that `core/` uses. */
+const clusterFlags = {
+  allocationIntervalMs: flag('allocation_interval', '1secs', parseDuration),
+  offerTimeoutMs: optional('offer_timeout', parseDuration),
+  agentPingTimeoutMs: flag('agent_ping_timeout', '15secs', parseDuration),
+  maxAgentPingTimeouts: flag('max_agent_ping_timeouts', '5', integer(1)),
+  agentReregisterTimeoutMs: flag('agent_reregister_timeout', '10mins', parseDuration),
+  roles: optional('roles', (text) => new Set(['*', ...list(text)])),
+  weights: optional('weights', readWeights),
+  rootSubmissions: flag('root_submissions', 'true', isOn),
+  filterGpuResources: flag('filter_gpu_resources', 'true', isOn),
+  maxCompletedFrameworks: flag('max_completed_frameworks', '50', integer(0)),
+  maxCompletedTasks: flag('max_completed_tasks_per_framework', '1000', integer(0)),
+  maxUnreachableTasks: flag('max_unreachable_tasks_per_framework', '1000', integer(0)),
+  minAllocatable: flag('min_allocatable_resources', 'cpus:0.01|mem:32', readMinimum),
+};
+
+const ignoredFlags = ignored(`
+  acls agent_removal_rate_limit allocator=hierarchical allocator_agent_recovery_factor=0.8
+  allocator_recovery_timeout=10mins authenticate_agents=false authenticate_frameworks=false
+  authentication_v0_timeout=15secs authenticators=crammd5 authorizers=local fair_sharing_excluded_resource_names
+  framework_sorter=drf http_authenticators=basic http_framework_authenticators log_auto_initialize=true
+  master_contender max_executors_per_agent offer_constraints_re2_max_mem=4KB
+  offer_constraints_re2_max_program_size=100 publish_per_framework_metrics=true rate_limits
+  recovery_agent_removal_limit=100% registry_fetch_timeout=1mins registry_gc_interval=15mins
+  registry_max_agent_age=2weeks registry_max_agent_count=102400 registry_store_timeout=20secs registry_strict=false
+  require_agent_domain=false role_sorter=drf webui_dir whitelist`);
+
 export type MasterFlags = ReturnType<typeof parseMasterFlags>;
 
 /**
@@ -104,83 +68,56 @@ export type MasterFlags = ReturnType<typeof parseMasterFlags>;
  * @throws FlagError naming the flag
  */
 export function parseMasterFlags(argv: readonly string[], env: Readonly<Record<string, string>>) {
-  const flags = readMesosFlags(argv, env, defaults);
-  const { given, text, duration } = flags;
-  const number = (name: string, least: number, most = 2 ** 31): number => {
-    const value = Number(text(name));
-    if (!Number.isInteger(value) || value < least || value > most)
-      throw new FlagError(`Failed to load flag '${name}': '${text(name)}' is not an integer from ${least} to ${most}`);
-    return value;
-  };
-  const zk = text('zk');
-  const workDir = text('work_dir');
-  const inMemory = text('registry') === 'in_memory';
-  if (!inMemory && text('registry') !== 'replicated_log')
-    throw new FlagError(`'${text('registry')}' is not a supported option for registry persistence`);
+  const { given, read, common, shown } = readMesosFlags(argv, env, [
+    serverFlags,
+    realmFlags,
+    clusterFlags,
+    ignoredFlags,
+  ]);
+  const { registry, workDir, quorum, ...server } = read(serverFlags);
+  const inMemory = registry === 'in_memory';
+  if (!inMemory && registry !== 'replicated_log')
+    throw new FlagError(`'${registry}' is not a supported option for registry persistence`);
   if (!inMemory && workDir === undefined)
     throw new FlagError('--work_dir needed for replicated log based registry (or give --registry=in_memory)');
-  if (!inMemory && zk !== undefined && text('quorum') === undefined)
+  if (!inMemory && server.zk !== undefined && quorum === undefined)
     throw new FlagError('Need to specify --quorum for replicated log based registry when using ZooKeeper');
-  const agentPingTimeoutMs = duration('agent_ping_timeout');
-  if (agentPingTimeoutMs < 1000 || agentPingTimeoutMs > 15 * 60_000)
+  const { weights = new Map<string, number>(), ...settings } = read(clusterFlags);
+  if (settings.agentPingTimeoutMs < 1000 || settings.agentPingTimeoutMs > 15 * 60_000)
     throw new FlagError('Expected `--agent_ping_timeout` to be between 1secs and 15mins');
-  const agentReregisterTimeoutMs = duration('agent_reregister_timeout');
-  if (agentReregisterTimeoutMs < 10 * 60_000)
+  if (settings.agentReregisterTimeoutMs < 10 * 60_000)
     throw new FlagError(
-      `Invalid value '${text('agent_reregister_timeout')}' for --agent_reregister_timeout: Must be at least 10mins`,
+      `Invalid value '${given.agent_reregister_timeout}' for --agent_reregister_timeout: Must be at least 10mins`,
     );
-  const guarded = new Set(
-    (['readonly', 'readwrite', 'frameworks'] as const).filter((realm) => text(`authenticate_http_${realm}`) === 'true'),
-  );
-  if (guarded.size > 0 && text('credentials') === undefined)
+  const realms = read(realmFlags);
+  const guarded = (Object.keys(realms) as (keyof typeof realms)[]).filter((realm) => realms[realm]);
+  if (guarded.length > 0 && server.credentialsFile === undefined)
     throw new FlagError(
-      `Flag 'credentials' is required by --authenticate_http_${[...guarded][0]}: it names the file with them`,
+      `Flag 'credentials' is required by --authenticate_http_${guarded[0]}: it names the file with them`,
     );
-  const ip = text('ip') ?? '127.0.0.1';
-  const hostname = text('hostname') ?? (given.hostname_lookup === false ? ip : systemHostname());
   return {
-    /** Undefined: it leads without an election. */
-    zk: zk === undefined ? undefined : named('zk', () => parseZkUrl(zk)),
-    zkSessionTimeoutMs: duration('zk_session_timeout'),
-    /** How many masters are a majority. */
-    quorum: text('quorum') === undefined ? 1 : number('quorum', 1),
-    ip,
-    /** 0: any free one. */
-    port: number('port', 0, 65535),
-    advertiseIp: text('advertise_ip'),
-    advertisePort: text('advertise_port') === undefined ? undefined : number('advertise_port', 1, 65535),
-    hostname,
-    cluster: text('cluster'),
+    ...common,
+    ...server,
+    quorum: quorum ?? 1,
     /** Undefined for a registry in memory. */
     workDir: inMemory ? undefined : workDir,
-    domain: text('domain') === undefined ? undefined : readDomain(text('domain')!),
-    logDir: text('log_dir'),
-    externalLogFile: text('external_log_file'),
-    maxOperatorStreams: number('max_operator_event_stream_subscribers', 1),
-    /** The realms that need HTTP basic credentials, and the file with these. */
-    guarded,
-    credentialsFile: text('credentials'),
+    /** The realms that need credentials. */
+    guarded: new Set(guarded),
     /** How long a new leader waits for the last leader's agents. */
     agentReturnMs:
       (given.agent_reregister_timeout === undefined ? readSettings(env).agentReturnMs : undefined) ??
-      agentReregisterTimeoutMs,
-    settings: {
-      allocationIntervalMs: duration('allocation_interval'),
-      offerTimeoutMs: text('offer_timeout') === undefined ? undefined : duration('offer_timeout'),
-      agentPingTimeoutMs,
-      maxAgentPingTimeouts: number('max_agent_ping_timeouts', 1),
-      agentReregisterTimeoutMs,
-      roles: text('roles') === undefined ? undefined : new Set(['*', ...list(text('roles')!)]),
-      weights: named('weights', () => readWeights(text('weights') ?? '')),
-      rootSubmissions: text('root_submissions') === 'true',
-      filterGpuResources: text('filter_gpu_resources') === 'true',
-      maxCompletedFrameworks: number('max_completed_frameworks', 0),
-      maxCompletedTasks: number('max_completed_tasks_per_framework', 0),
-      maxUnreachableTasks: number('max_unreachable_tasks_per_framework', 0),
-      minAllocatable: named('min_allocatable_resources', () => readMinimum(text('min_allocatable_resources') ?? '')),
-    } satisfies ClusterSettings,
+      settings.agentReregisterTimeoutMs,
+    settings: { ...settings, weights } satisfies ClusterSettings,
     /** As /flags shows them. */
-    shown: withoutPassword(flags.shown(hidden, { hostname })),
+    shown: withoutPassword(shown({ hostname: common.hostname })),
+  };
+}
+
+function integer(least: number, most = 2 ** 31) {
+  return (text: string): number => {
+    const value = Number(text);
+    if (Number.isInteger(value) && value >= least && value <= most) return value;
+    throw new FlagError(`'${text}' is not an integer from ${least} to ${most}`);
   };
 }
 
@@ -226,7 +163,7 @@ function readDomain(text: string): DomainInfo {
       throw new FlagError('`domain` must define `fault_domain`');
     return domain;
   } catch (error) {
-    throw new FlagError(`Failed to load flag 'domain': ${(error as Error).message}`);
+    throw new FlagError(messageOf(error));
   }
 }
 

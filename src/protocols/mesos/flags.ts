@@ -1,55 +1,105 @@
-import { FlagError, type FlagValues, parseDuration, parseFlags } from '../../support/flags.ts';
+import { hostname as systemHostname } from 'node:os';
+import { messageOf } from '../../support/errors.ts';
+import { FlagError, parseDuration, parseFlags } from '../../support/flags.ts';
 import { AttributeError } from './attributes.ts';
 import { ResourceError } from './resources.ts';
 
-/** The flags with their defaults in /flags; null means none. A flag with the default `true` or `false` is a switch. */
-export type FlagDefaults = Readonly<Record<string, string | null>>;
-
-export interface MesosFlags {
-  /** The values from arguments and variables, without defaults. */
-  given: FlagValues;
-  /** The value or the default. */
-  text(name: string): string | undefined;
-  /** In milliseconds. @throws FlagError */
-  duration(name: string): number;
-  /** The flags as in /flags, sorted. @param computed defaults that depend on the machine */
-  shown(hidden: ReadonlySet<string>, computed: Readonly<Record<string, string | undefined>>): Record<string, string>;
+/** A flag of masters or agents: a row in one of their tables. */
+interface Flag<T> {
+  readonly name: string;
+  /** The default as /flags shows it. With `true` or `false`, the flag is a switch. */
+  readonly fallback?: string | undefined;
+  /** Whether /flags leaves it out. */
+  readonly hidden?: true;
+  /** @throws FlagError */
+  read(text: string | undefined): T;
 }
+
+type FlagTable = Readonly<Record<string, Flag<unknown>>>;
+type ValuesOf<Table> = { [Key in keyof Table]: Table[Key] extends Flag<infer T> ? T : never };
+
+/** A flag with a default. */
+export function flag<T>(name: string, fallback: string, parse: (text: string) => T): Flag<T> {
+  return { name, fallback, read: (text = fallback) => named(name, () => parse(text)) };
+}
+
+/** A flag whose value is undefined unless it is given. */
+export function optional<T>(name: string, parse: (text: string) => T): Flag<T | undefined> {
+  return { name, read: (text) => (text === undefined ? undefined : named(name, () => parse(text))) };
+}
+
+/** For a secret, or the path of one. */
+export const hidden = <T>(row: Flag<T>): Flag<T> => ({ ...row, hidden: true });
+
+export const isOn = (text: string) => text === 'true';
+
+export function json<T>(text: string): T {
+  try {
+    return JSON.parse(text) as T;
+  } catch (error) {
+    throw new FlagError(messageOf(error));
+  }
+}
+
+/** Flags that are only accepted and shown, so that one command line also works for the real program: `name[=default]`. */
+export function ignored(list: string, options: { hidden?: true } = {}): FlagTable {
+  const rows = list
+    .trim()
+    .split(/\s+/)
+    .map((word) => word.split('=') as [string, string?]);
+  return Object.fromEntries(rows.map(([name, fallback]) => [name, { name, fallback, ...options, read() {} }]));
+}
+
+/** The flags of both masters and agents. */
+const common = {
+  ip: optional('ip', String),
+  advertiseIp: optional('advertise_ip', String),
+  hostname: optional('hostname', String),
+  hostnameLookup: flag('hostname_lookup', 'true', isOn),
+  zkSessionTimeoutMs: flag('zk_session_timeout', '10secs', parseDuration),
+  logDir: optional('log_dir', String),
+  externalLogFile: optional('external_log_file', String),
+};
+
+const commonIgnored = ignored(`
+  firewall_rules help=false hooks initialize_driver_logging=true ip_discovery_command logbufsecs=0
+  logging_level=INFO master_detector memory_profiling=false modules modules_dir quiet=false version=false`);
 
 /**
  * Parses arguments and MESOS_* variables like masters and agents; arguments have precedence.
+ * @param tables all flags besides the common ones
  * @throws FlagError naming the flag
  */
-export function readMesosFlags(
-  argv: readonly string[],
-  env: Readonly<Record<string, string>>,
-  defaults: FlagDefaults,
-): MesosFlags {
+export function readMesosFlags(argv: readonly string[], env: Readonly<Record<string, string>>, tables: FlagTable[]) {
+  const rows = [common, commonIgnored, ...tables].flatMap((table) => Object.values<Flag<unknown>>(table));
   const known = Object.fromEntries(
-    Object.entries(defaults).map(([name, value]) => [name, value === 'true' || value === 'false' ? 'switch' : 'value']),
-  ) as Record<string, 'value' | 'switch'>;
+    rows.map(({ name, fallback }) => [name, fallback === 'true' || fallback === 'false' ? 'switch' : 'value'] as const),
+  );
   const given = parseFlags(argv, env, { prefix: 'MESOS_', known, duplicates: 'argument-wins' });
-  const text = (name: string): string | undefined => {
-    const value = given[name] ?? defaults[name];
-    return value === undefined || value === null ? undefined : String(value);
-  };
+  const read = <Table extends FlagTable>(table: Table) =>
+    Object.fromEntries(
+      Object.entries(table).map(([key, row]) => [key, row.read(given[row.name]?.toString())]),
+    ) as ValuesOf<Table>;
+  const { ip = '127.0.0.1', hostname, hostnameLookup, ...rest } = read(common);
   return {
+    /** The values from arguments and variables, without defaults. */
     given,
-    text,
-    duration: (name) => named(name, () => parseDuration(text(name)!)),
-    shown(hidden, computed) {
-      const shown: Record<string, string> = {};
-      for (const name of Object.keys(defaults).sort()) {
-        const value = given[name] ?? computed[name] ?? defaults[name];
-        if (value !== null && value !== undefined && !hidden.has(name)) shown[name] = String(value);
-      }
-      return shown;
+    /** The values of one of the tables. @throws FlagError */
+    read,
+    common: { ...rest, ip, hostname: hostname ?? (hostnameLookup ? systemHostname() : ip) },
+    /** The flags as in /flags, sorted. @param computed defaults that depend on the machine */
+    shown(computed: Readonly<Record<string, string>> = {}): Record<string, string> {
+      const entries = rows.flatMap(({ name, fallback, hidden }) => {
+        const value = given[name] ?? computed[name] ?? fallback;
+        return value === undefined || hidden ? [] : [[name, String(value)] as const];
+      });
+      return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
     },
   };
 }
 
 /** Reads a flag's value. @throws FlagError that names the flag if the value is invalid */
-export function named<T>(name: string, read: () => T): T {
+function named<T>(name: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
