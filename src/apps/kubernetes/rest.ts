@@ -1,5 +1,6 @@
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { isResident } from '../../protocols/marathon/definition/normalize.ts';
+import { executorResources } from '../../protocols/marathon/definition/schema-parts.ts';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, PortMapping } from '../../protocols/marathon/types.ts';
 import type { Say } from './manifest.ts';
@@ -87,7 +88,7 @@ export function sayRest(definition: AppDefinition | PodDefinition, say: Say): vo
   const keepsData = isPod ? definition.volumes.some((volume) => 'persistent' in volume) : isResident(definition);
   const usual: Readonly<Record<string, AppField>> = {
     ...appFields,
-    ...(isPod && { executorResources: { default: { cpus: 0.1, mem: 32, disk: 10 } } }),
+    ...(isPod && { executorResources: { default: executorResources.of({}) } }),
     ...(keepsData && { unreachableStrategy: { default: 'disabled' } }),
   };
   for (const { key, value } of (isPod ? undefined : definition.container?.docker?.parameters) ?? [])

@@ -105,7 +105,7 @@ export function createLoggers(sink: Logger, clock: Clock): Loggers {
 }
 
 const change: Check<LoggerChange> = object({
-  level: literal('trace', 'debug', 'info', 'warn', 'error'),
+  level: literal(['trace', 'debug', 'info', 'warn', 'error']),
   logger: text({ min: 1 }),
   durationSeconds: optional(integer({ min: 0 })),
 });

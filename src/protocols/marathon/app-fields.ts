@@ -12,7 +12,10 @@ export interface AppField {
   readonly keepsTasks?: true;
 }
 
-/** Source: app.raml and state/AppDefinition.scala of Marathon. */
+/**
+ * In the order of the API's JSON. The defaults inside of a field, such as a health check's, are in
+ * definition/schema.ts. Source: app.raml and state/AppDefinition.scala of Marathon.
+ */
 export const appFields = {
   acceptedResourceRoles: { default: ['*'], unordered: true },
   args: {},

@@ -1,4 +1,7 @@
-const operators = ['UNIQUE', 'CLUSTER', 'GROUP_BY', 'LIKE', 'UNLIKE', 'MAX_PER', 'IS'];
+import { valueOr } from '../../../support/errors.ts';
+
+export const isRegExp = (text: string) => valueOr(() => new RegExp(text), undefined) !== undefined;
+
 const wholeNumber = /^[+-]?\d{1,10}$/;
 
 /** The errors of one constraint as written in a definition; empty if it is valid. */
@@ -7,8 +10,7 @@ export function constraintErrors(constraint: readonly string[]): string[] {
   if (constraint.length < 2 || constraint.length > 3 || given === undefined)
     return ['Each constraint must have either 2 or 3 fields'];
   if (!field) return ['illegal constraint specification'];
-  const operator = given.toUpperCase();
-  switch (operators.includes(operator) ? operator : '') {
+  switch (given.toUpperCase()) {
     case 'UNIQUE':
       return value === undefined ? [] : ['UNIQUE does not accept a value'];
     case 'CLUSTER':
@@ -22,12 +24,7 @@ export function constraintErrors(constraint: readonly string[]): string[] {
     case 'LIKE':
     case 'UNLIKE':
       if (value === undefined) return ['LIKE and UNLIKE require a non-empty, regular expression value'];
-      try {
-        new RegExp(value);
-        return [];
-      } catch {
-        return ['is not a valid regular expression'];
-      }
+      return isRegExp(value) ? [] : ['is not a valid regular expression'];
     case 'IS':
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? '')
         ? []
