@@ -15,3 +15,9 @@ export function sameJson(a: unknown, b: unknown): boolean {
     )
   );
 }
+
+/** Like {@link sameJson}, but two lists may have their items in another order. */
+export function sameUnordered(a: unknown, b: unknown): boolean {
+  if (!Array.isArray(a) || !Array.isArray(b)) return sameJson(a, b);
+  return a.length === b.length && a.every((item) => b.some((other) => sameJson(item, other)));
+}

@@ -1,4 +1,5 @@
 import { appFields } from '../../protocols/marathon/app-fields.ts';
+import { choices } from '../../protocols/marathon/choices.ts';
 import type {
   AppContainer,
   AppDefinition,
@@ -29,7 +30,7 @@ const flags = [true, false];
 const healthCheck: FieldsOf<AppHealthCheck> = {
   protocol: {
     means: 'The protocol; checks with MESOS_ are made by the agent instead of Marathon',
-    values: ['HTTP', 'HTTPS', 'TCP', 'COMMAND', 'MESOS_HTTP', 'MESOS_HTTPS', 'MESOS_TCP'],
+    values: choices.healthCheckProtocol,
   },
   path: { means: 'The path to request; a status from 200 to 399 is healthy', template: '"/"' },
   port: { means: 'A fixed port, instead of portIndex' },
@@ -44,14 +45,14 @@ const healthCheck: FieldsOf<AppHealthCheck> = {
   maxConsecutiveFailures: { means: 'Failures in a row after which the task is replaced; 0: never', template: '3' },
   delaySeconds: { means: 'Seconds between the start and the first check' },
   ignoreHttp1xx: { means: 'Ignores answers with a status from 100 to 199', values: flags },
-  ipProtocol: { means: 'Which of the task’s addresses is checked', values: ['IPv4', 'IPv6'] },
+  ipProtocol: { means: 'Which of the task’s addresses is checked', values: choices.ipProtocol },
 };
 
 const labels: Field = { means: 'Names and values of your choice', template: '{}' };
 
 const portDefinition: FieldsOf<PortDefinition> = {
   port: { means: 'The service port; 0: Marathon chooses', template: '0' },
-  protocol: { means: 'The protocol on this port', values: ['tcp', 'udp', 'udp,tcp'] },
+  protocol: { means: 'The protocol on this port', values: choices.portProtocol },
   name: { means: 'The port’s name in DNS', template: '"http"' },
   labels,
 };
@@ -74,7 +75,7 @@ const docker: Partial<FieldsOf<DockerContainer>> = {
 };
 
 const container: Partial<FieldsOf<AppContainer>> = {
-  type: { means: 'Which containerizer runs it', values: ['DOCKER', 'MESOS'] },
+  type: { means: 'Which containerizer runs it', values: choices.containerType, template: '"DOCKER"' },
   docker: { means: 'The image and how it is run', template: '{"image": ""}', members: docker as Fields },
   volumes: {
     means: 'Folders and files to mount',
@@ -82,7 +83,7 @@ const container: Partial<FieldsOf<AppContainer>> = {
     members: {
       containerPath: { means: 'The path in the container' },
       hostPath: { means: 'The path on the node' },
-      mode: { means: 'Read-only or read-write', values: ['RO', 'RW'] },
+      mode: { means: 'Read-only or read-write', values: choices.volumeMode },
       secret: { means: 'The secret that is the file’s content' },
       persistent: { means: 'Data that outlives the task', template: '{"size": 100}' },
     },
@@ -100,7 +101,7 @@ const artifact: FieldsOf<Artifact> = {
 
 const readinessCheck: Partial<FieldsOf<ReadinessCheck>> = {
   name: { means: 'The name of the check' },
-  protocol: { means: 'The protocol', values: ['HTTP', 'HTTPS'] },
+  protocol: { means: 'The protocol', values: choices.httpScheme },
   path: { means: 'The path to request', template: '"/"' },
   portName: { means: 'The name of one of the app’s ports' },
   intervalSeconds: { means: 'Seconds between two checks' },
@@ -144,7 +145,7 @@ const appMembers: Readonly<Record<Written, Field>> = {
   networks: {
     means: 'The node’s network, a bridge, or a named network',
     members: {
-      mode: { means: 'The kind of network', values: ['host', 'container/bridge', 'container'] },
+      mode: { means: 'The kind of network', values: choices.networkMode, template: '"host"' },
       name: { means: 'The network’s name, with the mode container' },
       labels,
     },
@@ -160,10 +161,7 @@ const appMembers: Readonly<Record<Written, Field>> = {
   backoffFactor: { means: 'How much that delay grows with each failure' },
   maxLaunchDelaySeconds: { means: 'The longest delay, in seconds' },
   taskKillGracePeriodSeconds: { means: 'Seconds between SIGTERM and SIGKILL', template: '3' },
-  killSelection: {
-    means: 'Which instances end first when it is scaled down',
-    values: ['YOUNGEST_FIRST', 'OLDEST_FIRST'],
-  },
+  killSelection: { means: 'Which instances end first when it is scaled down', values: choices.killSelection },
   unreachableStrategy: { means: 'When tasks on lost nodes are replaced and forgotten' },
   requirePorts: { means: 'Uses the service ports as ports on the node', values: flags },
   acceptedResourceRoles: { means: 'Roles whose resources it may use' },

@@ -73,7 +73,7 @@ describe('the editor offers', () => {
 
   it('values if there are only a few', () => {
     expect(offers('{"healthChecks": [{"protocol": "|"}]}')).toContain('"MESOS_HTTP"');
-    expect(offers('{"container": {"type": |}}')).toEqual(['"DOCKER"', '"MESOS"']);
+    expect(offers('{"container": {"type": |}}')).toEqual(['"MESOS"', '"DOCKER"']);
   });
 
   it('nothing where users choose the names', () => {

@@ -197,3 +197,17 @@ describe('any body', () => {
     );
   });
 });
+
+it('members are in the order of the API, also those that are filled in later', () => {
+  const docker = { image: 'i', network: 'BRIDGE', portMappings: [{ name: 'web' }] };
+  const app = accepted(readApp({ healthChecks: [{ path: '/' }], container: { docker }, id: '/a' }, context));
+  const order = (value: object | undefined) => Object.keys(value ?? {}).join(' ');
+  expect(order(app)).toMatch(
+    /^id args backoffFactor backoffSeconds constraints container cpus .* version versionInfo$/,
+  );
+  expect(order(app.container)).toBe('type docker volumes portMappings');
+  expect(order(app.container?.portMappings?.[0])).toBe('containerPort hostPort servicePort protocol name labels');
+  expect(order(app.healthChecks[0])).toMatch(
+    /^protocol path portIndex gracePeriodSeconds .* ignoreHttp1xx ipProtocol$/,
+  );
+});

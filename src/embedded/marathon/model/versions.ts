@@ -1,7 +1,7 @@
 import { type AppField, appFields } from '../../../protocols/marathon/app-fields.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { Timestamp } from '../../../protocols/marathon/types.ts';
-import { sameJson } from '../../../support/same-json.ts';
+import { sameJson, sameUnordered } from '../../../support/same-json.ts';
 import { type Group, replaceSpecs, specDifferences } from './group.ts';
 import { isPod, type RunSpec } from './run-spec.ts';
 
@@ -34,13 +34,10 @@ const comparedInPods = [
 /** Pods use the same names. */
 const unordered: ReadonlySet<string> = new Set(appRows.flatMap(([name, { unordered }]) => (unordered ? name : [])));
 
-function sameSet(a: unknown, b: unknown): boolean {
-  if (!Array.isArray(a) || !Array.isArray(b)) return sameJson(a, b);
-  return a.length === b.length && a.every((item) => b.some((other) => sameJson(item, other)));
-}
-
 function differs<T extends RunSpec>(from: T, to: T, names: readonly (string & keyof T)[]): boolean {
-  return names.some((name) => (unordered.has(name) ? !sameSet(from[name], to[name]) : !sameJson(from[name], to[name])));
+  return names.some((name) =>
+    unordered.has(name) ? !sameUnordered(from[name], to[name]) : !sameJson(from[name], to[name]),
+  );
 }
 
 /** Whether two definitions differ in more than the number of instances, so that running tasks must be replaced. */
