@@ -1,31 +1,38 @@
-import type { ArgumentSpec, CommandSpec, OptionSpec } from './spec.ts';
+import type { CommandSpec, OptionsOf } from './spec.ts';
 
-const app: ArgumentSpec = {
+const app = {
   name: 'app',
   summary: 'app id, for instance /shop/web',
   required: true,
   names: 'apps',
-};
+} as const;
 
 /** Chooses the Marathon, for all commands that work with apps. */
-export const targetOption: OptionSpec = {
+export const targetOption = {
   flags: '--target <name>',
   summary: 'another Marathon, by target name or URL; `local` is the cluster',
   names: 'targets',
-};
+} as const;
 
-/** The options of all commands that start a deployment. */
-const waiting: readonly OptionSpec[] = [
-  targetOption,
-  { flags: '--timeout <seconds>', summary: 'how long to wait for the deployment; default: 120', type: 'seconds' },
+const timeout = {
+  flags: '--timeout <seconds>',
+  summary: 'how long to wait for the deployment; default: timeouts.deployment, or 120',
+  type: 'seconds',
+} as const;
+
+const waitOrForce = [
   { flags: '--no-wait', summary: "don't wait for the deployment" },
   { flags: '--force', summary: 'cancel running deployments of the same apps' },
-];
+] as const;
 
-const definitionOptions: readonly OptionSpec[] = [
+/** The options of all commands that start a deployment. */
+const waiting = [targetOption, timeout, ...waitOrForce] as const;
+export type WaitingOptions = OptionsOf<(typeof waiting)[number]>;
+
+const definitionOptions = [
   { flags: '--image <repository>', summary: 'name for {{image}}, without tag; default: devcluster/<folder>' },
   { flags: '--plain-secrets', summary: 'write secrets into the definition, readable by others' },
-];
+] as const;
 
 const deployHelp = `Exit code 0 means that all instances run and are healthy or, without a health check, have stayed up for a second.
 Otherwise it is 7, with the reason; if retrying can't help, at once. Correct the definition and deploy again.
@@ -38,7 +45,7 @@ from the nearest Dockerfile and tagged with the commit.
 definition's folder if an app names a path in it. What git ignores doesn't count.`;
 
 /** The commands of the app life cycle. */
-export const appCommands: readonly CommandSpec[] = [
+export const appCommands = [
   {
     name: 'deploy',
     group: 'everyday',
@@ -65,14 +72,12 @@ export const appCommands: readonly CommandSpec[] = [
       'devcluster deploy app.json db.yml --rollback --timeout 60',
       'devcluster deploy --target shared --image registry.example.com/shop/web',
     ],
-    load: () => import('./commands/deploy.ts'),
   },
   {
     name: 'apps',
     group: 'everyday',
     summary: 'list apps and pods with their health',
     options: [{ flags: '--tasks', summary: 'list their tasks too' }, targetOption],
-    load: () => import('./commands/apps.ts'),
   },
   {
     name: 'diff',
@@ -80,7 +85,6 @@ export const appCommands: readonly CommandSpec[] = [
     summary: 'show what `deploy` would change',
     arguments: [{ name: 'file', summary: 'as for `deploy`', variadic: true }],
     options: [...definitionOptions, targetOption],
-    load: () => import('./commands/diff.ts'),
   },
   {
     name: 'scale',
@@ -88,7 +92,6 @@ export const appCommands: readonly CommandSpec[] = [
     summary: 'set the number of instances',
     arguments: [app, { name: 'instances', summary: 'how many', required: true }],
     options: waiting,
-    load: () => import('./commands/scale.ts'),
   },
   {
     name: 'update',
@@ -103,7 +106,6 @@ export const appCommands: readonly CommandSpec[] = [
       },
       ...waiting,
     ],
-    load: () => import('./commands/update.ts'),
   },
   {
     name: 'restart-app',
@@ -111,7 +113,6 @@ export const appCommands: readonly CommandSpec[] = [
     summary: 'restart an app or a pod',
     arguments: [app],
     options: waiting,
-    load: () => import('./commands/restart-app.ts'),
   },
   {
     name: 'rollback',
@@ -122,7 +123,6 @@ export const appCommands: readonly CommandSpec[] = [
       { flags: '--to <version>', summary: 'version or commit from `history`; default: the previous one' },
       ...waiting,
     ],
-    load: () => import('./commands/rollback.ts'),
   },
   {
     name: 'history',
@@ -130,7 +130,6 @@ export const appCommands: readonly CommandSpec[] = [
     summary: 'list the versions of an app',
     arguments: [app],
     options: [{ flags: '--limit <n>', summary: 'how many; default: 10', type: 'integer' }, targetOption],
-    load: () => import('./commands/history.ts'),
   },
   {
     name: 'remove',
@@ -138,7 +137,6 @@ export const appCommands: readonly CommandSpec[] = [
     summary: 'remove an app, a pod or a group',
     arguments: [app],
     options: waiting,
-    load: () => import('./commands/remove.ts'),
   },
   {
     name: 'exec',
@@ -156,7 +154,6 @@ export const appCommands: readonly CommandSpec[] = [
     details: `The command has the environment of the task or node, and starts in the task's sandbox. In Docker it runs inside the
 container, else on this machine.`,
     examples: ['devcluster exec /shop/web -- ls -l', 'devcluster exec node-1 -- env'],
-    load: () => import('./commands/exec.ts'),
   },
   {
     name: 'job',
@@ -185,7 +182,6 @@ nodes, so name your files by their full paths.`,
       'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',
     ],
     cleansUp: true,
-    load: () => import('./commands/job.ts'),
   },
   {
     name: 'events',
@@ -198,7 +194,6 @@ nodes, so name your files by their full paths.`,
       targetOption,
     ],
     examples: ['devcluster events --app /shop', 'devcluster events --json | jq .eventType'],
-    load: () => import('./commands/events.ts'),
   },
   {
     name: 'secret',
@@ -216,7 +211,6 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       'printf %s "$PASSWORD" | devcluster secret set db/password',
       'devcluster secret import .env',
     ],
-    load: () => import('./commands/secret.ts'),
   },
   {
     name: 'target',
@@ -237,7 +231,6 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       'devcluster deploy --target shared',
       'devcluster target use shared',
     ],
-    load: () => import('./commands/target.ts'),
   },
   {
     name: 'catalog',
@@ -254,11 +247,9 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
     options: [
       { flags: '--set <option=value>', summary: 'an option that `show` names; repeatable', type: 'list' },
       { flags: '--name <name>', summary: "what it is called in the cluster; default: the entry's name" },
-      ...waiting.map((option) =>
-        option.flags.startsWith('--timeout')
-          ? { ...option, summary: 'how long to wait, also for its image; default: 600' }
-          : option,
-      ),
+      targetOption,
+      { ...timeout, summary: 'how long to wait, also for its image; default: 600' },
+      ...waitOrForce,
     ],
     details: `add waits until it is ready, and prints where it is. remove deletes its data too; to keep that, stop it with
 \`devcluster scale /catalog/NAME 0\`.`,
@@ -267,7 +258,6 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       'devcluster catalog add redis --set mem=512 --name cache',
       'devcluster catalog add https://git.example.com/team.git#main:search',
     ],
-    load: () => import('./commands/catalog.ts'),
   },
   {
     name: 'samples',
@@ -275,6 +265,5 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
     summary: 'list, deploy or remove the sample apps',
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'deploy', 'remove'] }],
     options: waiting,
-    load: () => import('./commands/samples.ts'),
   },
-];
+] as const satisfies readonly CommandSpec[];

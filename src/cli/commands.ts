@@ -1,16 +1,18 @@
 import { appCommands, targetOption } from './app-commands.ts';
-import {
-  engineOption,
-  nodesOption,
-  onlyOption,
-  readyOption,
-  runtimeOption,
-  samplesOption,
-  seedOption,
-  waitOption,
-} from './cluster-options.ts';
+import { settingOptions } from './setting-options.ts';
 import { setupCommands } from './setup-commands.ts';
-import { type CommandGroup, type CommandSpec, commandGroups } from './spec.ts';
+import {
+  type ArgumentSpec,
+  type ArgumentsOf,
+  type CommandContext,
+  type CommandGroup,
+  type CommandSpec,
+  commandGroups,
+  type OptionSpec,
+  type OptionsOf,
+} from './spec.ts';
+
+const waitOption = { flags: '--wait', summary: 'if another command is changing the cluster, wait for it' } as const;
 
 const part = {
   name: 'part',
@@ -18,19 +20,13 @@ const part = {
   names: 'services',
 } as const;
 
-const table: readonly CommandSpec[] = [
+const table = [
   {
     name: 'up',
     group: 'everyday',
     summary: 'create or repair the cluster, and wait until it is ready',
     options: [
-      runtimeOption,
-      engineOption,
-      nodesOption,
-      onlyOption,
-      samplesOption,
-      seedOption,
-      readyOption,
+      ...settingOptions('up'),
       {
         flags: '--pull <when>',
         summary: 'pull images of the real programs; default: missing',
@@ -40,7 +36,6 @@ const table: readonly CommandSpec[] = [
       waitOption,
     ],
     cleansUp: true,
-    load: () => import('./commands/up.ts'),
   },
   ...appCommands,
   {
@@ -69,14 +64,12 @@ const table: readonly CommandSpec[] = [
       'devcluster logs node-2/marathon --since 5m',
       'devcluster logs /shop/web --stderr',
     ],
-    load: () => import('./commands/logs.ts'),
   },
   {
     name: 'status',
     group: 'everyday',
     summary: 'show nodes, leaders, and what is unhealthy',
     options: [{ flags: '--watch', summary: 'update on every change' }],
-    load: () => import('./commands/status.ts'),
   },
   {
     name: 'open',
@@ -90,7 +83,6 @@ const table: readonly CommandSpec[] = [
       '`--json` also has the other one, `named`, which curl understands.',
       'The console of a target is served from this machine, until Ctrl-C.',
     ].join('\n'),
-    load: () => import('./commands/open.ts'),
   },
   {
     name: 'down',
@@ -101,7 +93,6 @@ const table: readonly CommandSpec[] = [
       { flags: '--keep-data', summary: "keep the services' data" },
       waitOption,
     ],
-    load: () => import('./commands/down.ts'),
   },
   {
     name: 'stop',
@@ -111,25 +102,22 @@ const table: readonly CommandSpec[] = [
     options: [waitOption],
     details: 'Data and apps are kept for `start`.',
     cleansUp: true,
-    load: () => import('./commands/stop.ts'),
   },
   {
     name: 'start',
     group: 'cluster',
     summary: 'start what was stopped, and wait until it is ready',
     arguments: [part],
-    options: [readyOption, waitOption],
+    options: [...settingOptions('start'), waitOption],
     cleansUp: true,
-    load: () => import('./commands/start.ts'),
   },
   {
     name: 'restart',
     group: 'cluster',
     summary: 'restart the cluster, a node or a service',
     arguments: [part],
-    options: [readyOption, waitOption],
+    options: [...settingOptions('restart'), waitOption],
     cleansUp: true,
-    load: () => import('./commands/restart.ts'),
   },
   {
     name: 'node',
@@ -148,9 +136,8 @@ const table: readonly CommandSpec[] = [
     details: `\`partition\` cuts the node off from the others until \`heal\`, \`pause\` freezes it until \`resume\`; \`up\` or \`start\` brings
 a killed node back.`,
     cleansUp: true,
-    load: () => import('./commands/node.ts'),
   },
-  { name: 'list', group: 'cluster', summary: 'list your clusters', load: () => import('./commands/list.ts') },
+  { name: 'list', group: 'cluster', summary: 'list your clusters' },
   {
     name: 'env',
     group: 'cluster',
@@ -163,7 +150,6 @@ a killed node back.`,
       },
     ],
     details: 'In a shell: eval "$(devcluster env)"',
-    load: () => import('./commands/env.ts'),
   },
   {
     name: 'dns',
@@ -173,7 +159,6 @@ a killed node back.`,
       { name: 'name', summary: 'for instance web.shop.marathon.mesos', required: true },
       { name: 'type', summary: 'A, AAAA, SRV, …; default: A' },
     ],
-    load: () => import('./commands/dns.ts'),
   },
   {
     name: 'resolver',
@@ -197,7 +182,6 @@ a killed node back.`,
     details: `It tells systemd-resolved, dnsmasq or macOS to ask the cluster's Mesos-DNS for names in its domain, and for no others.
 \`down\` undoes it.`,
     examples: ['devcluster resolver install', 'devcluster resolver install --for dnsmasq --print'],
-    load: () => import('./commands/resolver.ts'),
   },
   {
     name: 'run',
@@ -211,12 +195,10 @@ a killed node back.`,
       },
     ],
     options: [
-      { ...runtimeOption, summary: 'where services run; default: process' },
-      { ...engineOption, summary: 'whose programs run; default: embedded' },
-      nodesOption,
-      onlyOption,
-      seedOption,
-      readyOption,
+      ...settingOptions('run', {
+        runtime: 'where services run; default: process',
+        engine: 'whose programs run; default: embedded',
+      }),
       {
         flags: '--artifacts <folder>',
         summary: 'where logs and state go if the command fails; default: test-results/devcluster',
@@ -224,7 +206,6 @@ a killed node back.`,
     ],
     details: 'The command finds the cluster by the variables that `devcluster env` prints; the exit code is its own.',
     cleansUp: true,
-    load: () => import('./commands/run.ts'),
   },
   {
     name: 'prune',
@@ -241,7 +222,6 @@ you pass --yes.`,
         summary: 'with --test: only of this owner, alive or not, and the commands it started',
       },
     ],
-    load: () => import('./commands/prune.ts'),
   },
   ...setupCommands,
   {
@@ -268,7 +248,6 @@ you pass --yes.`,
       targetOption,
     ],
     examples: ['devcluster generate kubernetes marathon.json -o manifests'],
-    load: () => import('./commands/generate.ts'),
   },
   {
     name: 'images',
@@ -276,8 +255,7 @@ you pass --yes.`,
     summary: 'list, pull or prune images',
     arguments: [{ name: 'action', summary: 'default: list', choices: ['list', 'pull', 'prune'] }],
     options: [
-      { flags: '--set <set>', summary: 'set of images', choices: ['auto', 'clusterd', 'apache', 'native-arm64'] },
-      { flags: '--registry <registry>', summary: 'a registry that mirrors them' },
+      ...settingOptions('images'),
       { flags: '--platform <platform>', summary: 'pull for this platform, such as linux/amd64' },
       { flags: '--update', summary: 'pull the current images of the tags, and pin them' },
       {
@@ -288,7 +266,6 @@ you pass --yes.`,
     ],
     details: `These are the images of the real programs, of nodes, and of apps that were built here. Digests of what is pulled are
 pinned in devcluster.lock beside the configuration, so that everybody gets the same.`,
-    load: () => import('./commands/images.ts'),
   },
   {
     name: 'completion',
@@ -307,12 +284,19 @@ pinned in devcluster.lock beside the configuration, so that everybody gets the s
       'eval "$(devcluster completion bash)"',
       'devcluster completion fish | source',
     ],
-    load: () => import('./commands/completion.ts'),
   },
-  { name: 'version', group: 'setup', summary: 'print the version', load: () => import('./commands/version.ts') },
-];
+  { name: 'version', group: 'setup', summary: 'print the version' },
+] as const satisfies readonly CommandSpec[];
 
-/** All commands of `devcluster`, in the order of its help. A command's file is only loaded when it runs. */
+type Row<Name> = Extract<(typeof table)[number], { name: Name }>;
+
+/** What the code of a command gets: its options and arguments have the types that its row implies. */
+export type Context<Name extends (typeof table)[number]['name']> = CommandContext<
+  Row<Name> extends { options: readonly (infer Option extends OptionSpec)[] } ? OptionsOf<Option> : object,
+  Row<Name> extends { arguments: readonly (infer Argument extends ArgumentSpec)[] } ? ArgumentsOf<Argument> : object
+>;
+
+/** All commands of `devcluster`, in the order of its help. */
 export const commands: readonly CommandSpec[] = (Object.keys(commandGroups) as CommandGroup[]).flatMap((group) =>
   table.filter((command) => command.group === group),
 );

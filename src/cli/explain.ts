@@ -4,12 +4,14 @@ import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.
 import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
+const isAboutTarget = (context: CommandContext) => 'target' in context.options && chosenTarget(context);
+
 /** Returns an error that names the cause, if the state of the cluster or of its disk shows one. */
 export async function explain(thrown: unknown, context: CommandContext): Promise<unknown> {
   const error = await explainUnreachable(thrown, context);
   if (!mayComeFromFullDisk(error)) return error;
   try {
-    if ('target' in context.options && (await chosenTarget(context))) return error;
+    if (await isAboutTarget(context)) return error;
     const cluster = await openCluster(context).catch(() => undefined);
     const disk = await findClusterDisk(context, cluster?.plan.runtime ?? 'process');
     return disk ? withFullDisk(error, disk) : error;
@@ -24,7 +26,7 @@ export async function explain(thrown: unknown, context: CommandContext): Promise
 async function explainUnreachable(error: unknown, context: CommandContext): Promise<unknown> {
   if (!(error instanceof DevclusterError) || error.code !== 'SERVICE_UNREACHABLE') return error;
   try {
-    if ('target' in context.options && (await chosenTarget(context))) return error;
+    if (await isAboutTarget(context)) return error;
     const { plan, runtime } = await openCluster(context);
     const units = await runtime.inspect(plan);
     if (units.some(({ state }) => state !== 'stopped')) return error;

@@ -1,35 +1,32 @@
+import { settings } from '../config/settings.ts';
+import type { ClusterConfig } from '../config/types.ts';
+
 /** The answers to the questions of `init`. */
-export interface InitAnswers {
-  name: string;
-  nodes: number;
-  runtime: 'auto' | 'docker' | 'process';
-  engine: 'auto' | 'mesos' | 'embedded';
-  samples: boolean;
-}
+export type InitAnswers = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
 
 /**
  * A configuration with a comment for every setting. Defaults are commented out: as settings, they would also apply to
  * `run`, which has other defaults.
  */
-export function initFile({ name, nodes, runtime, engine, samples }: InitAnswers): string {
-  const line = (key: string, value: unknown, byDefault: unknown) =>
-    `${value === byDefault ? '# ' : ''}${key}: ${value}`;
+export function initFile(answers: InitAnswers): string {
+  const line = (key: Exclude<keyof InitAnswers, 'name'>) =>
+    `${answers[key] === settings[key].default ? '# ' : ''}${key}: ${answers[key]}`;
   return `# The cluster of this folder; \`devcluster up\` makes it. Every key may be left out.
 version: 1
-name: ${name}
+name: ${answers.name}
 
 # How many nodes; or a list of them, each with name, cpus, mem, disk, attributes, ports.
-${line('nodes', nodes, 3)}
+${line('nodes')}
 
 # Where services run: docker (containers), process (local processes, no Docker needed), or auto.
-${line('runtime', runtime, 'auto')}
+${line('runtime')}
 # Whose programs run: mesos (the real ones), embedded (devcluster's own servers), or auto.
-${line('engine', engine, 'auto')}
+${line('engine')}
 # Time limits and intervals: development, or production (the real programs' own).
 # timing: development
 
 # Whether a new cluster gets the sample apps.
-${line('samples', samples, true)}
+${line('samples')}
 
 # What apps need beside them; \`devcluster catalog\` lists what there is.
 # catalog: [postgres]

@@ -2,30 +2,29 @@ import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { definitionsInAnswer } from '../apps/definitions/answers.ts';
 import { toDefinitions } from '../apps/definitions/definition.ts';
-import { readDefinitionFiles } from '../apps/definitions/files.ts';
-import { type RenderedDefinitions, renderDefinitions } from '../apps/definitions/render.ts';
+import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
-import { unknownFields } from '../apps/definitions/unknown-fields.ts';
 import { completeDefinitions } from '../apps/kubernetes/complete.ts';
 import { toKubernetes } from '../apps/kubernetes/convert.ts';
 import { unbuiltImage } from '../apps/kubernetes/names.ts';
 import { fileOf, kustomization, manifestText } from '../apps/kubernetes/text.ts';
-import { gitFacts } from '../apps/source/git.ts';
+import { configuredValues } from '../operations/definitions/cluster-values.ts';
+import { loadDefinitions } from '../operations/definitions/load.ts';
+import type { Context } from './commands.ts';
 import { readConfiguration } from './configuration.ts';
 import { openApps } from './deploying/destination.ts';
-import { definitionPaths } from './deploying/planned-deployment.ts';
-import { argumentList, type CommandContext, listOption, textOption } from './spec.ts';
+import { definitionPaths } from './deploying/plan-options.ts';
 import { writeNewFile } from './terminal/output.ts';
 
 /** `generate kubernetes [FILE|FOLDER…]`: apps as manifests, with remarks about what is different there. */
-export async function generateKubernetes(context: CommandContext): Promise<void> {
-  const apps = listOption(context, 'app');
-  const fromFiles = apps.length === 0 || argumentList(context, 'file').length > 0;
+export async function generateKubernetes(context: Context<'generate'>): Promise<void> {
+  const apps = context.options.app ?? [];
+  const fromFiles = apps.length === 0 || context.arguments.file.length > 0;
   const definitions = [...(fromFiles ? await readFiles(context) : []), ...(await runningApps(context, apps))];
   const converted = toKubernetes(await completeDefinitions(definitions));
   const remarks = converted.flatMap((each) => each.remarks.map(({ app, field, text }) => ({ app, field, text })));
   for (const { app, field, text } of remarks) context.progress.warn(`${app}: ${field}: ${text}`);
-  const folder = textOption(context, 'output');
+  const folder = context.options.output;
   const manifests = converted.flatMap((each) => each.manifests);
   if (folder === undefined)
     return context.output.result({ manifests, remarks }, converted.map(manifestText).join('---\n'));
@@ -43,29 +42,20 @@ export async function generateKubernetes(context: CommandContext): Promise<void>
   );
 }
 
-async function readFiles(context: CommandContext): Promise<RenderedDefinitions[]> {
+async function readFiles(context: Context<'generate'>): Promise<RenderedDefinitions[]> {
   const { config } = await readConfiguration(context);
-  const { name, network, nodes } = config;
-  const files = await readDefinitionFiles(definitionPaths(context));
-  const rendered = await Promise.all(
-    files.map((file) =>
-      renderDefinitions(file, {
-        values: { cluster: { name, domain: network.domain, nodes: nodes.length }, env: context.env },
-        lazy: {
-          git: (path) => gitFacts(dirname(resolve(context.cwd, path))),
-          image: async (path) => unbuiltImage(basename(dirname(resolve(context.cwd, path)))),
-        },
-        source: async () => undefined,
-        now: new Date(),
-      }),
-    ),
-  );
-  for (const sentence of rendered.flatMap(unknownFields)) context.progress.warn(sentence);
-  return rendered;
+  const { definitions } = await loadDefinitions(context, {
+    paths: definitionPaths(context),
+    cluster: configuredValues(config),
+    containers: true,
+    image: (file) => unbuiltImage(basename(dirname(resolve(context.cwd, file)))),
+    lenient: true,
+  });
+  return definitions;
 }
 
 /** Apps and pods as they are in the cluster or the target. */
-async function runningApps(context: CommandContext, ids: readonly string[]) {
+async function runningApps(context: Context<'generate'>, ids: readonly string[]) {
   if (ids.length === 0) return [];
   const { marathon, name } = await openApps(context);
   const pods = await marathon.pods();

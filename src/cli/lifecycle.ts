@@ -2,20 +2,21 @@ import { askTroubles } from '../apps/troubles/ask.ts';
 import type { ClusterContext } from '../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../cluster/lifecycle.ts';
 import { describe } from '../cluster/status.ts';
+import type { Context } from './commands.ts';
 import { clusterContext, clusterName } from './open-cluster.ts';
-import { argument, type CommandContext, numberOption } from './spec.ts';
+import type { CommandContext } from './spec.ts';
 
 /** Runs `stop`, `start` or `restart` and prints the result; with --json, the status. */
 export async function runLifecycle(
-  context: CommandContext,
+  context: Context<'start'>,
   done: string,
   operation: (clusters: ClusterContext, name: string, options: LifecycleOptions) => Promise<LifecycleResult>,
 ): Promise<void> {
   const name = await clusterName(context);
-  const part = argument(context, 'part');
+  const part = context.arguments.part;
   const result = await operation(clusterContext(context), name, {
     part,
-    timeoutSeconds: numberOption(context, 'timeout'),
+    timeoutSeconds: context.options.timeout,
     wait: context.options.wait === true,
   });
   await printResult(context, result, `${part ?? `The cluster '${name}'`} is ${done} (${result.seconds.toFixed(1)} s).`);

@@ -2,6 +2,7 @@ import { DevclusterError, exitCodes, systemCode } from '../support/errors.ts';
 import { commandLinesWith, commandName } from './command-name.ts';
 import { commands } from './commands.ts';
 import { formatError, reportOf } from './errors.ts';
+import { loadCommand } from './load-command.ts';
 import { parseArguments } from './parse.ts';
 import type { CommandContext, GlobalOptions, Output } from './spec.ts';
 import { createOutput, jsonText } from './terminal/output.ts';
@@ -47,7 +48,7 @@ export async function main(argv: readonly string[]): Promise<never> {
       },
     });
     const output = createStdout(globals, asTyped);
-    const module = await command.load();
+    const module = await loadCommand(command.name);
     const { arguments: given, options } = request;
     context = {
       commands,
@@ -120,7 +121,7 @@ function leaveQuietlyWhenNobodyReads(): void {
 /** Loads the code that nearly every command needs, so that the build can store it in compiled form. */
 export async function loadAll(): Promise<void> {
   const common = ['up', 'down', 'status', 'start', 'apps', 'samples', 'logs', 'deploy', 'completion'];
-  for (const command of commands) if (common.includes(command.name)) await command.load();
+  for (const name of common) await loadCommand(name);
   parseArguments(['status', '--json'], commands);
   await import('../runtime/process/index.ts');
   await import('../apps/definitions/samples.ts');

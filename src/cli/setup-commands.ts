@@ -1,10 +1,8 @@
-import { engineOption, nodesOption, runtimeOption, samplesOption } from './cluster-options.ts';
-import type { CommandSpec, OptionSpec } from './spec.ts';
-
-const places: readonly OptionSpec[] = [runtimeOption, engineOption, nodesOption, samplesOption];
+import { settingOptions } from './setting-options.ts';
+import type { CommandSpec } from './spec.ts';
 
 /** The commands for the first steps and for troubleshooting. */
-export const setupCommands: readonly CommandSpec[] = [
+export const setupCommands = [
   {
     name: 'onboard',
     group: 'setup',
@@ -13,23 +11,20 @@ export const setupCommands: readonly CommandSpec[] = [
     details:
       'It keeps what is there, so it can be run again. --yes answers all questions but those for missing secrets.',
     examples: ['devcluster onboard', 'devcluster onboard --yes --json'],
-    load: () => import('./commands/onboard.ts'),
   },
   {
     name: 'init',
     group: 'setup',
     summary: 'write a commented devcluster.yml',
-    options: places,
+    options: settingOptions('init'),
     details: 'On a terminal it asks for whatever no option sets; --yes replaces an existing file.',
     examples: ['devcluster init', 'devcluster init -c shop --nodes 3 --runtime process --no-samples'],
-    load: () => import('./commands/init.ts'),
   },
   {
     name: 'doctor',
     group: 'setup',
     summary: 'check this machine for what clusters need',
     options: [{ flags: '--network', summary: 'check the registries too' }],
-    load: () => import('./commands/doctor.ts'),
   },
   {
     name: 'support-bundle',
@@ -37,6 +32,5 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'collect logs and state for a bug report',
     options: [{ flags: '-o, --output <file>', summary: 'default: devcluster-<cluster>-<time>.tar.gz' }],
     details: 'Secrets are removed; CONTENTS.txt in it lists what it holds.',
-    load: () => import('./commands/support-bundle.ts'),
   },
-];
+] as const satisfies readonly CommandSpec[];

@@ -1,4 +1,4 @@
-import type { Progress } from '../support/progress.ts';
+import type { OperationContext } from '../operations/context.ts';
 
 /** Kinds of names that can only be completed by running the program. */
 export type NameKind =
@@ -45,7 +45,7 @@ export const commandGroups = {
 
 export type CommandGroup = keyof typeof commandGroups;
 
-/** A row in the table of commands. The command's code is only loaded when it runs. */
+/** A row in the table of commands. Its code is `commands/<name>.ts`, which is only loaded when it runs. */
 export interface CommandSpec {
   name: string;
   group: CommandGroup;
@@ -58,7 +58,6 @@ export interface CommandSpec {
   options?: readonly OptionSpec[];
   /** Whether it undoes or finishes what it began when its signal aborts; Ctrl-C ends other commands at once. */
   cleansUp?: boolean;
-  load: () => Promise<CommandModule>;
 }
 
 export interface CommandModule {
@@ -80,23 +79,41 @@ export interface GlobalOptions {
 
 export type OptionValue = string | number | boolean | string[] | undefined;
 
-export interface CommandContext {
+/** A command's own type of it is `Context` in commands.ts; shared code names only what it reads. */
+export interface CommandContext<Options = object, Arguments = object> extends OperationContext {
   /** All commands, for those that are about them. */
   commands: readonly CommandSpec[];
-  /** By their names in the table. */
-  arguments: Readonly<Record<string, string | string[] | undefined>>;
-  /** By the long name in camel case: `--keep-failed` is `keepFailed`, `--no-samples` is `samples: false`. */
-  options: Readonly<Record<string, OptionValue>>;
+  arguments: Arguments;
+  options: Options;
   globals: GlobalOptions;
   output: Output;
-  progress: Progress;
-  /** Sentences to print if Ctrl-C ends the command at once. */
   lastWords: Set<string>;
-  /** Aborted by the first SIGINT, SIGTERM or SIGHUP, with an error of kind `interrupted` as its reason. */
-  signal: AbortSignal;
-  env: Readonly<Record<string, string | undefined>>;
-  cwd: string;
 }
+
+/** The values of options by their long names in camel case: `--keep-failed` is `keepFailed`, `--no-wait` is `wait`. */
+export type OptionsOf<Row extends OptionSpec> = {
+  readonly [Option in Row as NameIn<Option['flags']>]?: Option extends { type: 'list' }
+    ? string[]
+    : Option extends { type: string }
+      ? number
+      : Option['flags'] extends `${string}<${string}`
+        ? TextOf<Option>
+        : boolean;
+};
+
+export type ArgumentsOf<Row extends ArgumentSpec> = {
+  readonly [Argument in Row as Argument['name']]: Argument extends { variadic: true }
+    ? string[]
+    : TextOf<Argument> | (Argument extends { required: true } ? never : undefined);
+};
+
+type TextOf<Row> = Row extends { choices: readonly (infer Choice)[] } ? Choice : string;
+type NameIn<Flags> = Flags extends `${string}--${infer Long}`
+  ? CamelCase<Long extends `no-${infer Name}` ? Name : Long extends `${infer Name} ${string}` ? Name : Long>
+  : never;
+type CamelCase<Name> = Name extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Name & string;
 
 /** Writes the output of commands to stdout. */
 export interface Output {
@@ -118,31 +135,4 @@ export interface Style {
   green(text: string): string;
   yellow(text: string): string;
   cyan(text: string): string;
-}
-
-/** The argument as one text, or undefined. */
-export function argument(context: CommandContext, name: string): string | undefined {
-  const value = context.arguments[name];
-  return Array.isArray(value) ? value[0] : value;
-}
-
-/** The variadic argument's values. */
-export function argumentList(context: CommandContext, name: string): string[] {
-  const value = context.arguments[name];
-  return Array.isArray(value) ? value : value === undefined ? [] : [value];
-}
-
-export function textOption(context: CommandContext, name: string): string | undefined {
-  const value = context.options[name];
-  return typeof value === 'string' ? value : undefined;
-}
-
-export function numberOption(context: CommandContext, name: string): number | undefined {
-  const value = context.options[name];
-  return typeof value === 'number' ? value : undefined;
-}
-
-export function listOption(context: CommandContext, name: string): string[] {
-  const value = context.options[name];
-  return Array.isArray(value) ? value : [];
 }

@@ -7,13 +7,13 @@ import { runChecks } from '../cluster/doctor/doctor.ts';
 import { listClusters } from '../cluster/list.ts';
 import { isPlanned } from '../cluster/record.ts';
 import { clusterStatus } from '../cluster/status.ts';
+import { secretStore } from '../operations/secrets.ts';
 import type { LogLine } from '../runtime/types.ts';
 import { messageOf } from '../support/errors.ts';
 import { httpCall } from '../support/http-client.ts';
 import { packageRoot } from '../support/package-root.ts';
 import { redact } from '../support/redact.ts';
 import { clusterContext } from './open-cluster.ts';
-import { secretStore } from './secrets.ts';
 import type { CommandContext } from './spec.ts';
 import { jsonText } from './terminal/output.ts';
 

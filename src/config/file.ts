@@ -47,7 +47,7 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
   const value = withSpelling(configSchema, yaml) ?? {};
   const parsed = configSchema.safeParse(value);
   if (parsed.success) {
-    const { $schema: _, ...raw } = parsed.data;
+    const { $schema: _, ...raw } = parsed.data as RawConfig & { $schema?: string };
     const here = (name: string) => resolve(dirname(path), name);
     const apps = raw.apps?.map(here);
     const catalog = raw.catalog?.map((entry) => (isFolder(entry) ? here(entry) : entry));

@@ -7,6 +7,7 @@ import { findConfigFile, readNamedFile } from './find.ts';
 import { clusterNamePattern, clusterNameRule, defaultClusterName } from './names.ts';
 import { applyOverrides, type Override, overridesFromEnv } from './overrides.ts';
 import { checkRules, mostMistakes } from './rules.ts';
+import { type SettingPath, settingRows, settings } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 
 export interface ConfigSources {
@@ -15,7 +16,7 @@ export interface ConfigSources {
   /** From --config; default: the nearest devcluster.yml. */
   file?: string | undefined;
   /** From the command line, by setting; undefined ones are ignored. */
-  flags?: Readonly<Partial<Record<Override['key'], string | number | boolean | undefined>>>;
+  flags?: Readonly<Partial<Record<SettingPath, string | number | boolean | undefined>>>;
 }
 
 export interface LoadedConfig {
@@ -58,10 +59,9 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
   };
 }
 
-const shapingKeys = ['runtime', 'engine', 'timing', 'nodes', 'only', 'images', 'network'] as const;
-
 function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawConfig {
-  return Object.fromEntries(shapingKeys.filter((key) => overridden.has(key)).map((key) => [key, raw[key]]));
+  const keys = settingRows.flatMap(([path, { isKept }]) => (isKept ? [path.split('.')[0] as keyof RawConfig] : []));
+  return Object.fromEntries(keys.filter((key) => overridden.has(key)).map((key) => [key, raw[key]]));
 }
 
 /**
@@ -69,7 +69,7 @@ function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawCo
  * @throws DevclusterError usage
  */
 export async function loadClusterName(sources: ConfigSources): Promise<string> {
-  const override = overridesOf(sources).findLast(({ key }) => key === 'name');
+  const override = overridesOf(sources).findLast(({ path }) => path === 'name');
   if (override) {
     const { raw, mistakes } = applyOverrides({}, [override]);
     if (raw.name) return raw.name;
@@ -81,13 +81,27 @@ export async function loadClusterName(sources: ConfigSources): Promise<string> {
   return (await readName(sources)) ?? defaultClusterName(ownUserName());
 }
 
+/**
+ * Reads only `timeouts.deployment`, without loading the schema; other mistakes in the file don't affect it.
+ * @returns undefined without a readable file
+ */
+export async function loadDeploymentTimeout(sources: ConfigSources): Promise<number | undefined> {
+  const file = await findFile(sources).catch(() => undefined);
+  if (!file) return undefined;
+  const { readYaml } = await import('./yaml.ts');
+  const { value, errors } = readYaml(file.text);
+  if (errors.length > 0) return undefined;
+  const seconds = (value as RawConfig | null | undefined)?.timeouts?.deployment;
+  return typeof seconds === 'number' && seconds > 0 ? seconds : settings['timeouts.deployment'].default;
+}
+
 function overridesOf(sources: ConfigSources): Override[] {
-  const names: Partial<Record<Override['key'], string>> = { name: '--cluster' };
-  const flags = Object.entries(sources.flags ?? {}).flatMap(([key, value]): Override[] =>
-    value === undefined
-      ? []
-      : [{ key: key as Override['key'], source: names[key as Override['key']] ?? `--${key}`, value: String(value) }],
-  );
+  const flags = settingRows.flatMap(([path, { flag }]): Override[] => {
+    const value = sources.flags?.[path];
+    // The name is set by an option of all commands.
+    const source = flag?.flags.split(' ')[0] ?? '--cluster';
+    return value === undefined ? [] : [{ path, source, value: String(value) }];
+  });
   return [...overridesFromEnv(sources.env), ...flags];
 }
 

@@ -1,65 +1,19 @@
-import { components } from '../protocols/components.ts';
 import { nearest } from '../support/nearest.ts';
-import { maxNodes } from './defaults.ts';
-import { clusterNamePattern, clusterNameRule, registryPattern, registryRule } from './names.ts';
-import { imageSetNames, type RawConfig } from './types.ts';
+import { type Kind, maxNodes, type SettingPath, settingRows, settings, withSetting } from './settings.ts';
+import type { RawConfig } from './types.ts';
 
 /** A value from a variable or a flag, with the name of its source for messages. */
 export interface Override {
-  key: keyof typeof settings;
+  path: SettingPath;
   source: string;
   value: string;
 }
 
-/** How to parse each setting from text. @throws Error that says what it must be */
-const settings = {
-  name: (text: string): RawConfig => {
-    if (!clusterNamePattern.test(text)) throw new Error(`must be ${clusterNameRule}, not '${text}'`);
-    return { name: text };
-  },
-  runtime: (text: string): RawConfig => ({ runtime: oneOf(text, ['auto', 'docker', 'process'] as const) }),
-  engine: (text: string): RawConfig => ({ engine: oneOf(text, ['auto', 'mesos', 'embedded'] as const) }),
-  timing: (text: string): RawConfig => ({ timing: oneOf(text, ['development', 'production'] as const) }),
-  nodes: (text: string): RawConfig => {
-    const count = Number(text);
-    if (!/^\d+$/.test(text) || count < 1 || count > maxNodes)
-      throw new Error(`must be a whole number from 1 to ${maxNodes}, not '${text}'`);
-    return { nodes: count };
-  },
-  only: (text: string): RawConfig => ({ only: text.split(/[\s,]+/).map((name) => oneOf(name, components)) }),
-  images: (text: string): RawConfig => ({ images: { set: oneOf(text, ['auto', ...imageSetNames] as const) } }),
-  registry: (text: string): RawConfig => {
-    if (!registryPattern.test(text)) throw new Error(`must be ${registryRule}, not '${text}'`);
-    return { images: { registry: text } };
-  },
-  domain: (text: string): RawConfig => {
-    if (!/^[a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)*$/.test(text)) throw new Error(`must be a domain name, not '${text}'`);
-    return { network: { domain: text } };
-  },
-  addresses: (text: string): RawConfig => ({
-    network: { addresses: oneOf(text, ['auto', 'per-node', 'port-blocks'] as const) },
-  }),
-  samples: (text: string): RawConfig => ({
-    samples: ['true', '1', 'yes'].includes(oneOf(text, ['true', 'false', '1', '0', 'yes', 'no'] as const)),
-  }),
-  seed: (text: string): RawConfig => ({ seed: text }),
-  timeout: (text: string): RawConfig => {
-    if (!(Number(text) > 0 && Number.isFinite(Number(text))))
-      throw new Error(`must be a number of seconds greater than 0, not '${text}'`);
-    return { timeouts: { up: Number(text) } };
-  },
-};
-
-/** The setting of each variable, such as `DEVCLUSTER_NAME`. */
-const variables: Readonly<Record<string, Override['key']>> = Object.fromEntries(
-  (Object.keys(settings) as Override['key'][]).map((key) => [`DEVCLUSTER_${key.toUpperCase()}`, key]),
-);
-
 /** The settings from environment variables; empty ones are ignored. */
 export function overridesFromEnv(env: Readonly<Record<string, string | undefined>>): Override[] {
-  return Object.entries(variables).flatMap(([variable, key]) => {
-    const value = env[variable];
-    return value ? [{ key, source: variable, value }] : [];
+  return settingRows.flatMap(([path, { variable }]) => {
+    const value = variable && env[variable];
+    return value ? [{ path, source: variable, value }] : [];
   });
 }
 
@@ -71,17 +25,10 @@ export function applyOverrides(
   const mistakes: { source: string; message: string }[] = [];
   const sources = new Map<string, string>();
   let merged = raw;
-  for (const { key, source, value } of overrides) {
+  for (const { path, source, value } of overrides) {
     try {
-      const part = settings[key](value);
-      merged = {
-        ...merged,
-        ...part,
-        ...(part.images ? { images: { ...merged.images, ...part.images } } : {}),
-        ...(part.network ? { network: { ...merged.network, ...part.network } } : {}),
-        ...(part.timeouts ? { timeouts: { ...merged.timeouts, ...part.timeouts } } : {}),
-      };
-      for (const name of Object.keys(part)) sources.set(name, source);
+      merged = withSetting(merged, path, parse(value, settings[path]));
+      sources.set(path.split('.')[0]!, source);
     } catch (error) {
       mistakes.push({ source, message: (error as Error).message });
     }
@@ -89,7 +36,36 @@ export function applyOverrides(
   return { raw: merged, mistakes, sources };
 }
 
-function oneOf<const T extends string>(text: string, allowed: readonly T[]): T {
+/** @throws Error that says what the value must be */
+function parse(text: string, setting: Kind): unknown {
+  const number = Number(text);
+  const checked = (isValid: boolean, value: unknown, rule: string | undefined) => {
+    if (isValid) return value;
+    throw new Error(`must be ${rule}, not '${text}'`);
+  };
+  const isCount = /^\d+$/.test(text) && number >= 1;
+  switch (setting.kind) {
+    case 'choice':
+      return oneOf(text, setting.choices);
+    case 'choices':
+      return text.split(/[\s,]+/).map((name) => oneOf(name, setting.choices));
+    case 'text':
+      return checked(setting.pattern?.test(text) ?? true, text, setting.rule);
+    case 'boolean':
+      return ['true', '1', 'yes'].includes(oneOf(text, ['true', 'false', '1', '0', 'yes', 'no']));
+    case 'seconds':
+      return checked(number > 0 && Number.isFinite(number), number, 'a number of seconds greater than 0');
+    case 'count':
+    case 'megabytes':
+      return checked(isCount, number, 'a whole number, at least 1');
+    case 'nodes':
+      return checked(isCount && number <= maxNodes, number, `a whole number from 1 to ${maxNodes}`);
+    default:
+      throw new Error('can only be set in devcluster.yml');
+  }
+}
+
+function oneOf(text: string, allowed: readonly string[]): string {
   const choice = allowed.find((value) => value === text.toLowerCase());
   if (choice) return choice;
   const meant = nearest(text, allowed);

@@ -88,7 +88,7 @@ export interface ClusterConfig {
   ports: Readonly<Partial<Record<PortName, number>>>;
   /** Absolute paths of files or folders with app definitions. */
   apps: readonly string[];
-  /** Entries of the catalog that the apps need: names, absolute folders or git URLs. */
+  /** Entries of the catalog that the apps need, such as `postgres`: names, folders or git URLs. */
   catalog: readonly string[];
   samples: boolean;
   secrets: Readonly<Record<string, SecretSource>>;
@@ -101,42 +101,24 @@ export interface ClusterConfig {
 /** Where to read a secret's value when an app needs it; a configuration never contains the values themselves. */
 export type SecretSource = { file: string } | { env: string };
 
+type Optional<T> = { -readonly [K in keyof T]?: T[K] | undefined };
+
+/** The settings that have another form before the defaults are filled in. */
+type Structured = 'nodes' | 'components' | 'images' | 'network' | 'ports' | 'timeouts' | 'budgets';
+
 /** Settings from a file, variables or flags; all are optional. */
-export interface RawConfig {
+export interface RawConfig extends Optional<Omit<ClusterConfig, Structured>> {
   version?: 1 | undefined;
-  name?: string | undefined;
-  runtime?: RuntimeKind | 'auto' | undefined;
-  engine?: Engine | 'auto' | undefined;
-  timing?: 'development' | 'production' | undefined;
   nodes?: number | readonly RawNode[] | undefined;
   /** `false`: the cluster runs without it. */
   components?: Partial<Record<Component, RawComponent | false | undefined>> | undefined;
   /** The components that the cluster has; default: all but those that `components` leaves out. */
   only?: readonly Component[] | undefined;
-  images?:
-    | { set?: ImageSetName | 'auto' | undefined; registry?: string | undefined; dockerCli?: string | undefined }
-    | undefined;
-  network?:
-    | {
-        addresses?: NetworkConfig['addresses'] | undefined;
-        subnet?: string | undefined;
-        domain?: string | undefined;
-        publish?: string | undefined;
-        share?: boolean | undefined;
-        credentials?: boolean | undefined;
-        pages?: readonly string[] | undefined;
-        resolvers?: readonly string[] | undefined;
-      }
-    | undefined;
-  ports?: Partial<Record<PortName, number | undefined>> | undefined;
-  apps?: readonly string[] | undefined;
-  /** What the apps need, such as `postgres`: entries of the catalog, started before them. */
-  catalog?: readonly string[] | undefined;
-  samples?: boolean | undefined;
-  secrets?: Readonly<Record<string, SecretSource>> | undefined;
-  seed?: string | undefined;
-  timeouts?: { [K in keyof TimeoutConfig]?: number | undefined } | undefined;
-  budgets?: { [K in keyof Budgets]?: number | undefined } | undefined;
+  images?: Optional<ImagesConfig> | undefined;
+  network?: Optional<NetworkConfig> | undefined;
+  ports?: Optional<Record<PortName, number>> | undefined;
+  timeouts?: Optional<TimeoutConfig> | undefined;
+  budgets?: Optional<Budgets> | undefined;
 }
 
 export interface RawNode {

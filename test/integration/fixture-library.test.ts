@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { withEntry } from '../../src/apps/catalog/find.ts';
 import { findPrograms } from '../../src/apps/catalog/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
-import { withZooKeeper } from '../../src/fixture/state.ts';
+import { withZooKeeper } from '../../src/fixture/reset/state.ts';
 import { skipped } from '../support/skipped.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';

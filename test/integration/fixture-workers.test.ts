@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { saveFailure } from '../../src/fixture/failure.ts';
-import { joinCluster, startTestRun, type TestRun } from '../../src/fixture/test-run.ts';
+import { reportFailure } from '../../src/fixture/reports/open-clusters.ts';
+import { joinCluster, startTestRun, type TestRun } from '../../src/fixture/runners/test-run.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 
 let stateHome: string;
@@ -55,7 +55,7 @@ it("the report of a worker's test has its own apps and those of all, but not its
   const folder = join(stateHome, 'reports');
   const test = { file: 'a.test.js', name: 'a test', startedAt: 0 };
   const texts = [
-    await saveFailure(worker!, test, folder, {}),
+    await reportFailure(worker!, test, folder),
     await readFile(join(folder, 'a.test.js', 'a-test', 'apps.json'), 'utf8'),
     await readFile(join(folder, 'a.test.js', 'a-test', 'status.json'), 'utf8'),
   ];

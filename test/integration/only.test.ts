@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { startCluster } from '../../src/fixture/index.ts';
-import { withZooKeeper } from '../../src/fixture/state.ts';
+import { withZooKeeper } from '../../src/fixture/reset/state.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
 let place: Workplace;

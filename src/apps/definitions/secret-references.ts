@@ -65,9 +65,7 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
         ...Object.fromEntries([...used].map((name) => [name, { source: name }])),
         ...(isObject(app.secrets) ? app.secrets : {}),
       };
-    if (isObject(app.secrets))
-      for (const [key, value] of Object.entries(app.secrets))
-        if (isObject(value) && typeof value.source === 'string') note(value.source, `${place}/secrets/${key}`);
+    for (const { key, source } of usedSecrets(changed)) note(source, `${place}/secrets/${key}`);
     return changed;
   };
 
@@ -82,6 +80,20 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
   const changed = visit(document, '');
   refuseOthers(changed, source, '');
   return { document: changed, names };
+}
+
+/** The entries of an app's or a pod's `secrets` that its variables or volumes refer to. */
+export function usedSecrets({
+  secrets,
+  ...rest
+}: Readonly<Record<string, unknown>>): { key: string; source: string }[] {
+  if (!isObject(secrets as Json)) return [];
+  const text = JSON.stringify(rest);
+  return Object.entries(secrets as JsonObject).flatMap(([key, entry]) =>
+    isObject(entry) && typeof entry.source === 'string' && text.includes(`"secret":${JSON.stringify(key)}`)
+      ? [{ key, source: entry.source }]
+      : [],
+  );
 }
 
 /** The secrets that an app or a pod gets as variables. */

@@ -37,6 +37,8 @@ export interface Proof {
 export interface DeployOptions {
   /** Milliseconds until the deployment counts as timed out; it isn't stopped. */
   timeoutMs: number;
+  /** What sets the timeout, for the hint when it has passed. Default: `--timeout`. */
+  timeoutSetting?: string | undefined;
   /** Without it, Marathon's own report of the deployment is enough. */
   proof?: Proof;
   /** Called when Marathon is done, to do what else is needed before there can be proof. */
@@ -56,6 +58,10 @@ export interface FailedDeployment {
   troubles: readonly Trouble[];
   /** @deprecated Use `troubles`. */
   failedTask?: FailedTask | undefined;
+}
+
+export function isFailedDeployment(error: unknown): error is DevclusterError & { details: FailedDeployment } {
+  return error instanceof DevclusterError && ['DEPLOYMENT_FAILED', 'DEPLOYMENT_TIMEOUT'].includes(error.code);
 }
 
 const noEvidence: Evidence = { lines: async () => [], nodes: async () => [] };
@@ -228,7 +234,7 @@ function removedBy(plan: DeploymentInfo | undefined): string[] {
 function failure(
   code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
   details: FailedDeployment,
-  { timeoutMs, proof }: DeployOptions,
+  { timeoutMs, timeoutSetting = '--timeout', proof }: DeployOptions,
   isAlone: boolean,
 ): DevclusterError {
   const { apps, troubles, failedTask } = details;
@@ -248,7 +254,7 @@ function failure(
       code === 'DEPLOYMENT_TIMEOUT'
         ? isAlone
           ? 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.'
-          : 'It goes on in the background; --timeout waits longer. A corrected definition takes its place.'
+          : `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
         : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
           ? `Its data stays there, and Marathon starts it when the node is back. \`devcluster remove ${hopeless.app}\` gives the data up.`
           : `Marathon goes on trying. Correct the definition and deploy it again, or end it with \`devcluster remove ${hopeless?.app ?? names}\`.`,

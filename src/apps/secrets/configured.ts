@@ -4,10 +4,15 @@ import { messageOf, systemCode } from '../../support/errors.ts';
 import { decodeText, readPlainFile } from '../../support/text-file.ts';
 import type { SecretStore } from './store.ts';
 
-export interface SecretSurroundings {
-  env: Readonly<Record<string, string | undefined>>;
+/** The secrets that a configuration names. */
+export interface SecretSources {
+  sources: Readonly<Record<string, SecretSource>>;
   /** The base of relative paths: the configuration file's folder. */
   folder: string;
+}
+
+interface SecretSurroundings extends Pick<SecretSources, 'folder'> {
+  env: Readonly<Record<string, string | undefined>>;
 }
 
 /**

@@ -3,13 +3,15 @@ import { askMarathon, evidenceOf } from '../../apps/troubles/ask.ts';
 import { findTroubles } from '../../apps/troubles/trouble.ts';
 import { askLostNodes } from '../../cluster/status.ts';
 import { placeOfTask } from '../../cluster/task-place.ts';
-import { type Destination, openApps } from '../deploying/destination.ts';
-import type { CommandContext, Style } from '../spec.ts';
+import type { Destination } from '../../operations/destination.ts';
+import type { Context } from '../commands.ts';
+import { openApps } from '../deploying/destination.ts';
+import type { Style } from '../spec.ts';
 import { formatTroubles } from '../status/text.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `apps`: lists the apps, as a document and as a table. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'apps'>): Promise<void> {
   const apps = (await listAll(await openApps(context))).toSorted((a, b) => (a.document.id < b.document.id ? -1 : 1));
   const withTasks = context.options.tasks === true;
   const documents = apps.map(({ document }) => document);

@@ -11,24 +11,26 @@ import { placeAt } from '../../apps/catalog/place.ts';
 import { prepareEntry } from '../../apps/catalog/prepare.ts';
 import { askMarathon } from '../../apps/troubles/ask.ts';
 import { findTroubles, type Trouble } from '../../apps/troubles/trouble.ts';
+import { addEntry, entryPlace, entryTimeoutSeconds, inTurn } from '../../operations/catalog.ts';
+import { runDeployment } from '../../operations/deploy/deploy.ts';
+import { type Destination, evidenceAt } from '../../operations/destination.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
-import { entryPlace } from '../catalog.ts';
-import { addInTurn, inTurn } from '../deploying/catalog-turn.ts';
-import { evidenceAt, reportDeployments, runDeployment } from '../deploying/deploying.ts';
-import { confirmChange, type Destination, openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext, listOption, type Style, textOption } from '../spec.ts';
+import type { Context } from '../commands.ts';
+import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
+import { confirmChange, openApps } from '../deploying/destination.ts';
+import type { Style } from '../spec.ts';
 import { formatTroubles } from '../status/text.ts';
 import { confirm } from '../terminal/ask.ts';
 import { formatPage } from '../terminal/page-text.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `catalog [list|show|add|remove] [ENTRY]`. */
-export async function run(context: CommandContext): Promise<number> {
-  const action = argument(context, 'action') ?? 'list';
+export async function run(context: Context<'catalog'>): Promise<number> {
+  const action = context.arguments.action ?? 'list';
   if (action === 'list') return list(context);
-  const entry = argument(context, 'entry');
+  const entry = context.arguments.entry;
   if (entry === undefined)
     throw new DevclusterError('usage', 'USAGE', 'Name an entry of the catalog', {
       hint: `For instance: devcluster catalog ${action} ${(await entryNames())[0]}`,
@@ -38,7 +40,7 @@ export async function run(context: CommandContext): Promise<number> {
   return action === 'add' ? add(context, destination, entry) : remove(context, destination, entry);
 }
 
-async function show({ output }: CommandContext, { page, folder, ...entry }: CatalogEntry): Promise<number> {
+async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: CatalogEntry): Promise<number> {
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options)] : [];
@@ -54,9 +56,11 @@ function reaching({ cluster }: Destination) {
   };
 }
 
-async function add(context: CommandContext, destination: Destination, text: string): Promise<number> {
-  const wish = { name: textOption(context, 'name'), settings: listOption(context, 'set') };
-  const { id, deployed: result } = await addInTurn(context, destination, text, {
+async function add(context: Context<'catalog'>, destination: Destination, text: string): Promise<number> {
+  const wish = { name: context.options.name, settings: context.options.set ?? [] };
+  const { id, deployed: result } = await addEntry(context, destination, text, {
+    ...(await deployOptions(context, destination)),
+    timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
     wish,
     confirm: (entry) => confirmChange(context, destination, `Add ${entry.id}`),
   });
@@ -78,7 +82,7 @@ function described({ id, urls }: InstalledEntry, entry: string, style: Style): s
   ].join('\n');
 }
 
-async function remove(context: CommandContext, destination: Destination, name: string): Promise<number> {
+async function remove(context: Context<'catalog'>, destination: Destination, name: string): Promise<number> {
   const { marathon } = destination;
   const id = entryId(name);
   const find = async () => {
@@ -93,9 +97,15 @@ async function remove(context: CommandContext, destination: Destination, name: s
   if (there.keepsData && !destination.remote) await confirm(context, `${what}?`);
   await confirmChange(context, destination, what);
   const title = `remove ${id}`;
-  const result = await inTurn(context, destination, id, 'devcluster catalog remove', async () => {
+  const options = await deployOptions(context, destination);
+  const turn = {
+    id,
+    doing: 'devcluster catalog remove',
+    timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
+  };
+  const result = await inTurn(context, destination, turn, async () => {
     const change = (await find()).isGroup ? marathon.removeGroup : marathon.removeApp;
-    return runDeployment(context, destination, { title, apps: [], change: (force) => change(id, force) });
+    return runDeployment(context, destination, { title, apps: [], change: (force) => change(id, force) }, options);
   });
   return reportDeployments(context, [result], id);
 }
@@ -113,7 +123,7 @@ interface Listed {
 
 /** The place, with the entries that were added there; the catalog can be read without a cluster, too. */
 async function look(
-  context: CommandContext,
+  context: Context<'catalog'>,
 ): Promise<{ destination?: Destination; added: InstalledEntry[]; troubles?: Trouble[] }> {
   try {
     const destination = await openApps(context);
@@ -131,7 +141,7 @@ async function look(
   }
 }
 
-async function list(context: CommandContext): Promise<number> {
+async function list(context: Context<'catalog'>): Promise<number> {
   const { destination, added, troubles = [] } = await look(context);
   // Without addresses: free ports only matter when something is added.
   const where = destination

@@ -1,20 +1,21 @@
+import { deployPlanned, planDeployment } from '../../operations/deploy/plan.ts';
+import { whileItExists } from '../../operations/removed-cluster.ts';
+import type { Context } from '../commands.ts';
 import { formatChanges } from '../deploying/changes-text.ts';
-import { reportDeployments } from '../deploying/deploying.ts';
+import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
-import { deployPlanned, planDeployment } from '../deploying/planned-deployment.ts';
-import { whileItExists } from '../removed-cluster.ts';
-import type { CommandContext } from '../spec.ts';
+import { planOptions } from '../deploying/plan-options.ts';
 import { createStyle } from '../terminal/style.ts';
 
 /** `deploy [FILE|FOLDER…]`. */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'deploy'>): Promise<number> {
   const destination = await openApps(context);
   if (context.options.watch === true) {
     const { watchDeployment } = await import('../deploying/watch-deployment.ts');
     return whileItExists(context, destination.cluster, () => watchDeployment(context, destination));
   }
   const dryRun = context.options.dryRun === true;
-  const planned = await planDeployment(context, destination, !dryRun);
+  const planned = await planDeployment(context, destination, await planOptions(context, !dryRun));
   const { changes } = planned;
   if (dryRun) {
     context.output.result({ changes }, formatChanges(changes, context.output.style));
@@ -23,5 +24,6 @@ export async function run(context: CommandContext): Promise<number> {
   if (changes.some(({ change }) => change !== 'create'))
     for (const line of formatChanges(changes, createStyle(false)).split('\n')) context.progress.note(line);
   await confirmChange(context, destination, `Deploy ${changes.map(({ id }) => id).join(', ')}`);
-  return reportDeployments(context, await deployPlanned(context, destination, planned));
+  const options = await deployOptions(context, destination);
+  return reportDeployments(context, await deployPlanned(context, destination, planned, options));
 }

@@ -2,8 +2,8 @@ import type { RecordType } from 'dns-packet';
 import { explainFailure, lookUp } from '../../cluster/look-up.ts';
 import { ownAddressTowards } from '../../cluster/own-address.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { openCluster } from '../open-cluster.ts';
-import { argument, type CommandContext } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** ANY only exists in questions, so dns-packet's types don't include it. */
@@ -21,10 +21,10 @@ const types: readonly RecordType[] = [
 ];
 
 /** `dns NAME [TYPE]`: asks the first Mesos-DNS that answers. */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'dns'>): Promise<number> {
   const { plan, site } = await openCluster(context);
-  const name = (argument(context, 'name') ?? '').replace(/\.$/, '');
-  const asked = (argument(context, 'type') ?? 'A').toUpperCase();
+  const name = context.arguments.name.replace(/\.$/, '');
+  const asked = (context.arguments.type ?? 'A').toUpperCase();
   const type = types.find((known) => known === asked);
   if (!type)
     throw new DevclusterError('usage', 'USAGE', `'${asked}' is not a DNS record type`, {

@@ -1,11 +1,11 @@
 import { type DoctorInput, runChecks } from '../../cluster/doctor/doctor.ts';
 import { loadConfig } from '../../config/load.ts';
 import { exitCodes } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { clusterContext } from '../open-cluster.ts';
-import type { CommandContext } from '../spec.ts';
 
 /** The configuration's settings for images; if it can't be read, other commands report that. */
-async function configured(context: CommandContext): Promise<Pick<DoctorInput, 'config'>> {
+async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput, 'config'>> {
   try {
     const { config } = await loadConfig({ cwd: context.cwd, env: context.env, file: context.globals.config });
     return { config };
@@ -15,7 +15,7 @@ async function configured(context: CommandContext): Promise<Pick<DoctorInput, 'c
 }
 
 /** `doctor`: checks what clusters need on this machine. Never fails itself: it reports checks that can't be made. */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'doctor'>): Promise<number> {
   const { records } = clusterContext(context);
   const checks = await runChecks({
     root: records.paths.root,

@@ -1,10 +1,10 @@
 import { down, downAll } from '../../cluster/down.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { clusterContext, clusterName } from '../open-cluster.ts';
-import type { CommandContext } from '../spec.ts';
 
 /** `down` */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'down'>): Promise<void> {
   const clusters = clusterContext(context);
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };
   if (context.options.all === true) {

@@ -1,18 +1,19 @@
 import { describeEvent, isAbout } from '../../apps/deployments/event-text.ts';
+import type { Destination } from '../../operations/destination.ts';
+import { whileItExists } from '../../operations/removed-cluster.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
 import type { MarathonEventType } from '../../protocols/marathon/types.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { nearest } from '../../support/nearest.ts';
 import { sleep } from '../../support/retry.ts';
+import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
-import { type Destination, openApps } from '../deploying/destination.ts';
-import { whileItExists } from '../removed-cluster.ts';
-import { type CommandContext, listOption, textOption } from '../spec.ts';
+import { openApps } from '../deploying/destination.ts';
 
 const pauseMs = 500;
 
 /** `events`: prints Marathon's events from now on, one a line, and continues when its leader changes. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'events'>): Promise<void> {
   const destination = await openApps(context);
   await whileItExists(context, destination.cluster, () => printEvents(context, destination));
 }
@@ -27,11 +28,9 @@ export function eventType(name: string): MarathonEventType {
   });
 }
 
-async function printEvents(context: CommandContext, { marathon }: Destination): Promise<void> {
-  const types = listOption(context, 'type')
-    .flatMap((text) => text.split(','))
-    .map(eventType);
-  const app = textOption(context, 'app');
+async function printEvents(context: Context<'events'>, { marathon }: Destination): Promise<void> {
+  const types = (context.options.type ?? []).flatMap((text) => text.split(',')).map(eventType);
+  const app = context.options.app;
   const id = app === undefined ? undefined : appId(app);
   const { style } = context.output;
   for (let attached = false; !context.signal.aborted; ) {

@@ -5,16 +5,16 @@ import { findNode, partOf } from '../../cluster/parts.ts';
 import { askLostNodes } from '../../cluster/status.ts';
 import type { NodePlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { argument, argumentList, type CommandContext } from '../spec.ts';
 
 /** `exec NODE|app:ID|task:ID -- COMMAND…`: exits with the command's exit code. */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'exec'>): Promise<number> {
   const cluster = await openCluster(context);
   const { runtime, plan } = cluster;
-  const part = partOf(argument(context, 'part')) ?? '';
-  const command = argumentList(context, 'command');
+  const part = partOf(context.arguments.part) ?? '';
+  const command = context.arguments.command;
   if (part.startsWith('app:') || part.startsWith('task:')) {
     const id = part.startsWith('app:')
       ? await taskOf(context, cluster, appId(part.slice(4)))
@@ -32,7 +32,7 @@ export async function run(context: CommandContext): Promise<number> {
 }
 
 /** A running task of the app or pod; if there are several, the first one by host. */
-async function taskOf(context: CommandContext, cluster: CliCluster, id: string): Promise<string> {
+async function taskOf(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
   const { marathon, mesos, plan } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);
   if (tasks.length === 0) await checkThere(marathon, id);

@@ -3,9 +3,9 @@ import { dirname, resolve } from 'node:path';
 import { type ScalarTag, stringify } from 'yaml';
 import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { clusterContext, openCluster } from '../open-cluster.ts';
-import { argument, argumentList, type CommandContext, listOption, textOption } from '../spec.ts';
 import { writeNewFile } from '../terminal/output.ts';
 
 /** A generated file, and its form for --json. */
@@ -17,15 +17,15 @@ interface Generated {
 }
 
 /** `generate WHAT`: prints what devcluster would run, or writes it to files. */
-export async function run(context: CommandContext): Promise<void> {
-  const what = argument(context, 'what') ?? 'config';
+export async function run(context: Context<'generate'>): Promise<void> {
+  const what = context.arguments.what;
   if (what === 'kubernetes') return (await import('../kubernetes.ts')).generateKubernetes(context);
-  if (argumentList(context, 'file').length + listOption(context, 'app').length > 0)
+  if (context.arguments.file.length + (context.options.app ?? []).length > 0)
     throw new DevclusterError('usage', 'USAGE', `generate ${what} takes no definitions`, {
       hint: 'Only `devcluster generate kubernetes` does; --output names the file to write.',
     });
   const { document, text, beside = [] } = await generators[what]!(context);
-  const file = textOption(context, 'output');
+  const file = context.options.output;
   if (file === undefined) {
     if (beside.length > 0)
       throw new DevclusterError('usage', 'USAGE', `${beside.length} more files belong beside this one`, {
@@ -42,7 +42,7 @@ export async function run(context: CommandContext): Promise<void> {
   context.output.result({ file }, `Wrote ${file}.`);
 }
 
-const generators: Readonly<Record<string, (context: CommandContext) => Promise<Generated>>> = {
+const generators: Readonly<Record<string, (context: Context<'generate'>) => Promise<Generated>>> = {
   /** The configuration as it would be used, with all defaults. */
   async config(context) {
     const { config } = await readConfiguration(context);

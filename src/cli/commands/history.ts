@@ -1,7 +1,8 @@
 import { type AppVersion, appHistory } from '../../apps/deployments/history.ts';
+import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext, numberOption, type Style } from '../spec.ts';
+import type { Style } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
 const defaultLimit = 10;
@@ -9,13 +10,9 @@ const defaultLimit = 10;
 const mostFields = 3;
 
 /** `history APP`: lists the versions that can be restored, newest first. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'history'>): Promise<void> {
   const { marathon } = await openApps(context);
-  const versions = await appHistory(
-    marathon,
-    appId(argument(context, 'app')),
-    numberOption(context, 'limit') ?? defaultLimit,
-  );
+  const versions = await appHistory(marathon, appId(context.arguments.app), context.options.limit ?? defaultLimit);
   context.output.result(versions, toText(versions, context.output.style));
 }
 

@@ -19,8 +19,9 @@ import { type OwnImages, type OwnTag, pruneImages } from '../../runtime/docker/i
 import { findImage } from '../../runtime/docker/images/pull.ts';
 import { pinsFileIn, statePaths } from '../../runtime/paths.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
-import { argument, type CommandContext, numberOption, textOption } from '../spec.ts';
+import { settingValues } from '../setting-options.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** How many versions of an app's image `images prune` keeps by default: one of them to go back to. */
@@ -29,8 +30,8 @@ const appImagesKept = 2;
 const nodeImagesKept = 1;
 
 /** `images [list|pull|prune]` */
-export async function run(context: CommandContext): Promise<void> {
-  switch (argument(context, 'action') ?? 'list') {
+export async function run(context: Context<'images'>): Promise<void> {
+  switch (context.arguments.action ?? 'list') {
     case 'pull':
       return pull(context);
     case 'prune':
@@ -41,11 +42,8 @@ export async function run(context: CommandContext): Promise<void> {
 }
 
 /** The images that real programs would use here, according to the configuration and the options. */
-async function selectImages(context: CommandContext, engine: Engine) {
-  const { config, file } = await readConfiguration(context, {
-    images: textOption(context, 'set'),
-    registry: textOption(context, 'registry'),
-  });
+async function selectImages(context: Context<'images'>, engine: Engine) {
+  const { config, file } = await readConfiguration(context, settingValues('images', context.options));
   const [{ arch }, info] = await Promise.all([engine.facts(), engine.info()]);
   const traits = { arch, cgroups: cgroupsOf(info) };
   const suitable = suitableSet(traits);
@@ -58,7 +56,7 @@ async function selectImages(context: CommandContext, engine: Engine) {
   };
 }
 
-async function list(context: CommandContext): Promise<void> {
+async function list(context: Context<'images'>): Promise<void> {
   const engine = openEngine(context.env);
   const { images, set, traits, pinsFile } = await selectImages(context, engine);
   const pins = await readPins(pinsFile);
@@ -106,7 +104,7 @@ async function list(context: CommandContext): Promise<void> {
   context.output.result({ set, problems, tried: tried ?? null, images: rows, embedded }, text);
 }
 
-async function pull(context: CommandContext): Promise<void> {
+async function pull(context: Context<'images'>): Promise<void> {
   const engine = openEngine(context.env);
   const { images, set, pinsFile } = await selectImages(context, engine);
   if (images.length === 0)
@@ -114,7 +112,7 @@ async function pull(context: CommandContext): Promise<void> {
       hint: 'Set engine: mesos, for the cluster or a component, or leave `engine` out.',
     });
   const update = context.options.update === true;
-  const platform = textOption(context, 'platform');
+  const platform = context.options.platform;
   const ensured = await engine.with((docker) =>
     ensureImages(docker, {
       images,
@@ -141,9 +139,9 @@ function describeSet(set: string, images: readonly NeededImage[]): string {
   return images.every(({ own }) => own) ? 'the configuration' : `the set '${set}'`;
 }
 
-async function prune(context: CommandContext): Promise<void> {
+async function prune(context: Context<'images'>): Promise<void> {
   const engine = openEngine(context.env);
-  const asked = numberOption(context, 'keep');
+  const asked = context.options.keep;
   const [label = ''] = imageLabel.split('=');
   const kinds: OwnImages[] = [
     { label, repository: () => embeddedRepository, keep: asked ?? nodeImagesKept },

@@ -1,15 +1,16 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { maxNodes } from '../../config/defaults.ts';
 import { clusterNamePattern, clusterNameRule } from '../../config/names.ts';
+import { maxNodes, settings } from '../../config/settings.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { type InitAnswers, initFile, nameFor } from '../init-file.ts';
-import { type CommandContext, numberOption, textOption } from '../spec.ts';
+import { settingValues } from '../setting-options.ts';
 import { ask, canAsk, confirm } from '../terminal/ask.ts';
 
 /** `init`: writes a commented devcluster.yml. On a terminal, it asks for what the options leave open. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'init'>): Promise<void> {
   const file = join(context.cwd, 'devcluster.yml');
   if (existsSync(file) && !context.globals.yes) {
     if (!canAsk(context))
@@ -29,17 +30,16 @@ export async function run(context: CommandContext): Promise<void> {
   context.output.result({ file, ...answers }, 'Wrote devcluster.yml. Next: devcluster up');
 }
 
-async function findAnswers(context: CommandContext): Promise<InitAnswers> {
+async function findAnswers(context: Context<'init'>): Promise<InitAnswers> {
   const { options } = context;
   const answers: InitAnswers = {
     name: context.globals.cluster ?? nameFor(basename(context.cwd)),
-    nodes: numberOption(context, 'nodes') ?? 3,
-    runtime: (textOption(context, 'runtime') ?? 'auto') as InitAnswers['runtime'],
-    engine: (textOption(context, 'engine') ?? 'auto') as InitAnswers['engine'],
-    samples: options.samples !== false,
+    nodes: options.nodes ?? settings.nodes.default,
+    runtime: options.runtime ?? settings.runtime.default,
+    engine: options.engine ?? settings.engine.default,
+    samples: options.samples ?? settings.samples.default,
   };
-  const silent =
-    ['nodes', 'runtime', 'engine'].some((name) => options[name] !== undefined) || options.samples === false;
+  const silent = Object.keys(settingValues('init', options)).length > 0;
   if (silent || context.globals.yes || !canAsk(context)) return answers;
   return ask(async (prompts, on) => ({
     name: await prompts.input(

@@ -3,18 +3,19 @@ import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
 import { describeAbsent } from '../../apps/troubles/text.ts';
 import { askLostNodes } from '../../cluster/status.ts';
+import { type Destination, mesosAt } from '../../operations/destination.ts';
+import { whileItExists } from '../../operations/removed-cluster.ts';
+import { checkSecrets } from '../../operations/secrets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { confirmChange, type Destination, openApps } from '../deploying/destination.ts';
-import { whileItExists } from '../removed-cluster.ts';
-import { checkSecrets } from '../secrets.ts';
-import { argumentList, type CommandContext, listOption, numberOption, textOption } from '../spec.ts';
+import type { Context } from '../commands.ts';
+import { confirmChange, openApps } from '../deploying/destination.ts';
 import { textFor } from '../terminal/style.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
-export async function run(context: CommandContext): Promise<number> {
-  const command = argumentList(context, 'command');
-  const image = textOption(context, 'image');
+export async function run(context: Context<'job'>): Promise<number> {
+  const command = context.arguments.command;
+  const image = context.options.image;
   if (command.length === 0 && image === undefined)
     throw new DevclusterError('usage', 'USAGE', 'There is no command to run', {
       hint: 'For instance: devcluster job run -- sh -c "echo hello"',
@@ -22,23 +23,19 @@ export async function run(context: CommandContext): Promise<number> {
   const destination = await openApps(context);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
     refuseImages([{ source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] }]);
-  const mesos = await destination.mesos();
-  if (!mesos)
-    throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, {
-      hint: 'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.',
-    });
+  const mesos = await mesosAt(destination, 'Jobs are run by Mesos itself; its Marathon needs --mesos_leader_ui_url.');
   const env = await environment(context, destination);
   await confirmChange(context, destination, `Run ${command.join(' ') || image}`);
   const job: Job = {
     command,
     image,
     env,
-    cpus: numberOption(context, 'cpus') ?? jobDefaults.cpus,
-    mem: numberOption(context, 'mem') ?? jobDefaults.mem,
+    cpus: context.options.cpus ?? jobDefaults.cpus,
+    mem: context.options.mem ?? jobDefaults.mem,
   };
   const written = { stdout: '', stderr: '' };
   const options: JobOptions = {
-    placeWithinMs: (numberOption(context, 'timeout') ?? defaultTimeoutSeconds) * 1000,
+    placeWithinMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
     async onWaiting(why) {
       const down = await whatIsDown(destination);
@@ -73,8 +70,8 @@ async function whatIsDown({ cluster }: Destination): Promise<string> {
 const defaultTimeoutSeconds = 120;
 
 /** `--env NAME=value`, or only NAME to take the value from this shell; `{{secret.X}}` is a secret of the cluster. */
-async function environment(context: CommandContext, destination: Destination): Promise<EnvironmentVariable[]> {
-  const variables = listOption(context, 'env').map((text): [string, string] => {
+async function environment(context: Context<'job'>, destination: Destination): Promise<EnvironmentVariable[]> {
+  const variables = (context.options.env ?? []).map((text): [string, string] => {
     const [name = '', ...value] = text.split('=');
     return [name, value.length > 0 ? value.join('=') : (context.env[name] ?? '')];
   });

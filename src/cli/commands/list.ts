@@ -1,10 +1,10 @@
 import { listClusters } from '../../cluster/list.ts';
+import type { Context } from '../commands.ts';
 import { clusterContext } from '../open-cluster.ts';
-import type { CommandContext } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `list` */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'list'>): Promise<void> {
   const clusters = await listClusters(clusterContext(context));
   const { style } = context.output;
   const rows = clusters.map(({ name, state, runtime, engine, nodes }) => [

@@ -1,16 +1,16 @@
-import { createTaskFinder, findTask } from '../../apps/tasks/app-tasks.ts';
-import { readTaskLogs } from '../../apps/tasks/logs.ts';
 import { reasonOf } from '../../apps/troubles/ask.ts';
 import { partOf } from '../../cluster/parts.ts';
 import { readServiceLogs } from '../../cluster/service-logs.ts';
 import { askLostNodes } from '../../cluster/status.ts';
-import type { LogLine } from '../../runtime/types.ts';
+import type { Destination } from '../../operations/destination.ts';
+import { readOutput, selectionOf, type TaskSelection } from '../../operations/logs.ts';
+import { whileItExists } from '../../operations/removed-cluster.ts';
+import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
-import { type Destination, openApps } from '../deploying/destination.ts';
+import { openApps } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { whileItExists } from '../removed-cluster.ts';
-import { argument, type CommandContext, numberOption, textOption } from '../spec.ts';
 import { createSourceColors } from '../terminal/source-colors.ts';
 import { taskLinePrinter } from '../terminal/task-lines.ts';
 
@@ -18,11 +18,12 @@ import { taskLinePrinter } from '../terminal/task-lines.ts';
  * `logs [TARGET]`: reads the logs of services and nodes through the runtime, and those of apps and tasks from the
  * agents.
  */
-export async function run(context: CommandContext): Promise<void> {
-  const part = partOf(argument(context, 'part'));
-  if (part?.startsWith('app:') || part?.startsWith('task:')) {
+export async function run(context: Context<'logs'>): Promise<void> {
+  const part = partOf(context.arguments.part);
+  const selection = selectionOf(part, appId, context.options.finished ? 'all' : 'latest');
+  if (selection) {
     const destination = await openApps(context);
-    return whileItExists(context, destination.cluster, () => taskLogs(context, destination, part));
+    return whileItExists(context, destination.cluster, () => taskLogs(context, destination, selection));
   }
   if (context.options.stderr === true || context.options.finished === true)
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {
@@ -33,71 +34,40 @@ export async function run(context: CommandContext): Promise<void> {
 }
 
 async function serviceLogs(
-  context: CommandContext,
+  context: Context<'logs'>,
   { runtime, plan }: CliCluster,
   part: string | undefined,
 ): Promise<void> {
-  const follow = context.options.follow === true;
-  const tail = numberOption(context, 'tail');
-  const since = sinceOption(textOption(context, 'since'), Date.now());
   const paint = createSourceColors(context.output.color);
   const print = (line: LogLine) => {
     const { source, time, text } = line;
     const document = { source, ...(time === undefined ? {} : { time: new Date(time).toISOString() }), text };
     context.output.event(document, `${paint(source)} ${text}`);
   };
-  await readServiceLogs(runtime, plan, part, { follow, signal: context.signal, tail, since }, print);
+  await readServiceLogs(runtime, plan, part, queryOf(context), print);
 }
 
-async function taskLogs(context: CommandContext, destination: Destination, part: string): Promise<void> {
-  const mesos = await destination.mesos();
-  if (!mesos)
-    throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, {
-      hint: 'Read the output in its web interface.',
-    });
-  const tail = numberOption(context, 'tail');
-  const since = sinceOption(textOption(context, 'since'), Date.now());
-  const name = part.slice(part.indexOf(':') + 1);
-  const finished = context.options.finished === true;
-  const tasks = part.startsWith('app:')
-    ? createTaskFinder(destination.marathon, mesos, appId(name), { finished })
-    : await oneTask(mesos, name);
+function queryOf({ options: { follow = false, tail, since }, signal }: Context<'logs'>): LogQuery {
+  return { follow, tail, since: sinceOption(since, Date.now()), signal };
+}
+
+async function taskLogs(context: Context<'logs'>, destination: Destination, selection: TaskSelection): Promise<void> {
+  const query = queryOf(context);
   const print = taskLinePrinter(context);
+  const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
   let silent = true;
-  await readTaskLogs(
-    mesos,
-    {
-      follow: context.options.follow === true,
-      streams: context.options.stderr === true ? ['stderr'] : ['stdout', 'stderr'],
-      signal: context.signal,
-      tasks,
-      tail,
-      since,
-      onUnreachable: (error) => context.progress.warn(messageOf(error)),
-    },
-    (line) => {
-      silent = false;
-      print(line);
-    },
-  );
+  await readOutput(destination, selection, { ...query, stderrOnly: context.options.stderr, onUnreachable }, (line) => {
+    silent = false;
+    print(line);
+  });
   if (!silent || context.signal.aborted) return;
-  if (since !== undefined) return context.progress.note(`${name} has written nothing since.`);
-  const { marathon, cluster } = destination;
-  const why = async () =>
-    reasonOf(appId(name), marathon, async () => mesos, cluster?.plan, cluster && askLostNodes(cluster));
-  const reason = part.startsWith('app:') ? await why().catch(() => undefined) : undefined;
+  const name = 'app' in selection ? selection.app : selection.task;
+  if (query.since !== undefined) return context.progress.note(`${name} has written nothing since.`);
+  const { marathon, mesos, cluster } = destination;
+  const why = async () => reasonOf(name, marathon, mesos, cluster?.plan, cluster && askLostNodes(cluster));
+  const reason = 'app' in selection ? await why().catch(() => undefined) : undefined;
   const none = `${name} has no output, or none that its agents still list.`;
   context.progress.note(reason === undefined ? none : `${name} has no output: ${reason}`);
-}
-
-async function oneTask(
-  mesos: NonNullable<Awaited<ReturnType<Destination['mesos']>>>,
-  name: string,
-): Promise<() => Promise<{ id: string }[]>> {
-  const id = await findTask(mesos, name);
-  // Fails if no agent knows the task; otherwise, the command would silently wait for it.
-  await mesos.sandbox(id);
-  return async () => [{ id }];
 }
 
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };

@@ -1,8 +1,7 @@
-import { type Fault, faults, nodeFault } from '../../cluster/lifecycle.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { type Fault, nodeFault } from '../../cluster/lifecycle.ts';
+import type { Context } from '../commands.ts';
 import { printResult } from '../lifecycle.ts';
 import { clusterContext, clusterName } from '../open-cluster.ts';
-import { argument, type CommandContext } from '../spec.ts';
 
 const done: Record<Fault, (node: string) => string> = {
   kill: (node) => `is killed; \`devcluster start ${node}\` brings it back`,
@@ -13,10 +12,8 @@ const done: Record<Fault, (node: string) => string> = {
 };
 
 /** `node kill|pause|resume|partition|heal NODE` */
-export async function run(context: CommandContext): Promise<void> {
-  const fault = faults.find((known) => known === argument(context, 'action'));
-  const node = argument(context, 'node');
-  if (!fault || !node) throw new DevclusterError('usage', 'USAGE', `Give one of ${faults.join(', ')} and a node`);
+export async function run(context: Context<'node'>): Promise<void> {
+  const { action: fault, node } = context.arguments;
   const options = { wait: context.options.wait === true };
   const result = await nodeFault(clusterContext(context), await clusterName(context), fault, node, options);
   await printResult(context, result, `${node} ${done[fault](node)}.`);

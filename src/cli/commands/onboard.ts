@@ -2,18 +2,26 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
+import { secretIn } from '../../apps/secrets/configured.ts';
 import { findConfigFile } from '../../config/find.ts';
+import { storeSecrets } from '../../operations/secrets.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
+import { configuredSecrets } from '../deploying/destination.ts';
 import { openCluster } from '../open-cluster.ts';
-import { askForSecrets } from '../secrets.ts';
-import type { CommandContext, CommandModule, Output } from '../spec.ts';
-import { ask, canAsk } from '../terminal/ask.ts';
+import type { CommandContext, Output } from '../spec.ts';
+import { ask, canAsk, readHidden } from '../terminal/ask.ts';
 
 /** The result of a step. */
 interface StepReport {
   step: string;
   state: 'done' | 'skipped' | 'failed';
   result?: unknown;
+}
+
+/** Another command, run without options. */
+interface Step<Arguments> {
+  run: (context: CommandContext<Record<never, never>, Arguments>) => Promise<number> | Promise<void>;
 }
 
 const firstApp = {
@@ -28,13 +36,12 @@ const firstApp = {
  * `onboard`: leads from nothing to a running app, step by step: checks, configuration, images, cluster, first app. On a
  * terminal, it asks before it writes files. It keeps what already exists, so it can be run again.
  */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'onboard'>): Promise<number> {
   const reports: StepReport[] = [];
   const heading = (text: string) => context.progress.note(`\n${context.output.style.bold(text)}`);
-  const step = async (name: string, load: () => Promise<CommandModule>, own: Partial<CommandContext> = {}) => {
+  const step = async <Arguments>(name: string, command: Step<Arguments>, given: Arguments) => {
     const { output, texts, documents } = collect(context.output);
-    const command = await load();
-    const work = async () => (await command.run({ ...context, arguments: {}, options: {}, ...own, output })) ?? 0;
+    const work = async () => (await command.run({ ...context, arguments: given, options: {}, output })) ?? 0;
     const code = await work().catch(async (error: unknown) => {
       if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canAsk(context))) throw error;
       await askForSecrets(context, (error.details as { secrets: string[] }).secrets);
@@ -46,7 +53,7 @@ export async function run(context: CommandContext): Promise<number> {
   };
 
   heading('1. This machine');
-  const unhealthy = await step('doctor', () => import('./doctor.ts'));
+  const unhealthy = await step('doctor', await import('./doctor.ts'), {});
   if (unhealthy !== 0) return end(context, reports, unhealthy);
 
   heading('2. Configuration');
@@ -55,17 +62,17 @@ export async function run(context: CommandContext): Promise<number> {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
   } else if (await agree(context, 'Write a devcluster.yml into this folder?')) {
-    await step('init', () => import('./init.ts'));
+    await step('init', await import('./init.ts'), {});
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
     heading('Images of the real programs');
-    const missing = await step('images', () => import('./images.ts'), { arguments: { action: 'pull' } });
+    const missing = await step('images', await import('./images.ts'), { action: 'pull' });
     if (missing !== 0) return end(context, reports, missing);
   }
 
   heading('3. Cluster');
-  const down = await step('up', () => import('./up.ts'));
+  const down = await step('up', await import('./up.ts'), {});
   if (down !== 0) return end(context, reports, down);
   if (canAsk(context)) await askForSecrets(context);
 
@@ -74,12 +81,12 @@ export async function run(context: CommandContext): Promise<number> {
   if (!hasApp() && (await agree(context, 'Write a small app into marathon.json?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
   let code = 0;
-  if (hasApp()) code = await step('deploy', () => import('./deploy.ts'), { arguments: { file: undefined } });
+  if (hasApp()) code = await step('deploy', await import('./deploy.ts'), { file: [] });
   else reports.push({ step: 'deploy', state: 'skipped' });
   return end(context, reports, code);
 }
 
-async function end(context: CommandContext, steps: readonly StepReport[], code: number): Promise<number> {
+async function end(context: Context<'onboard'>, steps: readonly StepReport[], code: number): Promise<number> {
   const app = code === exitCodes.ok ? await appOf(context) : undefined;
   const next =
     code === exitCodes.ok
@@ -99,14 +106,14 @@ async function end(context: CommandContext, steps: readonly StepReport[], code: 
 }
 
 /** The id of an app that runs, if possible of the user's own. */
-async function appOf(context: CommandContext): Promise<string | undefined> {
+async function appOf(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
   return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */
-async function agree(context: CommandContext, question: string): Promise<boolean> {
+async function agree(context: Context<'onboard'>, question: string): Promise<boolean> {
   if (context.globals.yes || !canAsk(context)) return true;
   return ask((prompts, on) => prompts.confirm({ message: question, default: true }, on));
 }
@@ -120,4 +127,22 @@ function collect({ style, json, color }: Output): { output: Output; texts: strin
     if (text && !json) texts.push(text);
   };
   return { output: { json, color, style, result: add, event: add }, texts, documents };
+}
+
+/**
+ * Asks for the secrets that the configuration or apps need, if they are neither stored nor where the configuration says.
+ * @param needed those of apps
+ */
+async function askForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
+  const cluster = await openCluster(context);
+  const { store, sources } = await storeSecrets(context, cluster, await configuredSecrets(context, cluster));
+  const missing: string[] = [];
+  for (const name of new Set([...Object.keys(sources), ...needed])) if (!(await store.has(name))) missing.push(name);
+  if (missing.length === 0) return;
+  context.progress.note(`These secrets are needed, and kept for this cluster only: ${missing.join(', ')}`);
+  for (const name of missing) {
+    const value = secretIn(await readHidden(context, `Value of ${name}:`));
+    if (value.length > 0) await store.set(name, value);
+  }
+  await cluster.runtime.refreshSecrets?.(cluster.plan, []);
 }

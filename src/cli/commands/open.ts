@@ -5,23 +5,24 @@ import type { AppTarget } from '../../apps/targets.ts';
 import { authorization } from '../../clients/http.ts';
 import { describe } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
+import { targetEndpoint } from '../../operations/destination.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { pages } from '../../protocols/components.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
-import { chosenTarget, targetEndpoint } from '../deploying/destination.ts';
+import type { Context } from '../commands.ts';
+import { chosenTarget } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { argument, type CommandContext } from '../spec.ts';
 
 /** `open [APP|marathon|mesos]`: prints the address and opens it in the browser. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'open'>): Promise<void> {
   const target = await chosenTarget(context);
   if (target) return serveTarget(context, target);
   const cluster = await openCluster(context);
   const own = pages.filter((name) => cluster.plan.endpoints[name]?.length > 0);
   // The console, if there is one.
-  const page = argument(context, 'page') ?? own.at(-1);
+  const page = context.arguments.page ?? own.at(-1);
   if (page === undefined)
     throw new DevclusterError('notFound', 'NO_PAGES', `The cluster '${cluster.plan.name}' has no web pages`, {
       hint: `It has ${componentsIn(cluster.plan).join(', ')} only.`,
@@ -30,7 +31,7 @@ export async function run(context: CommandContext): Promise<void> {
 }
 
 /** Scripts only need the address. */
-const isForPeople = ({ output }: CommandContext) => process.stdout.isTTY && !output.json;
+const isForPeople = ({ output }: Context<'open'>) => process.stdout.isTTY && !output.json;
 
 interface Address {
   url: string;
@@ -38,7 +39,7 @@ interface Address {
   named?: string;
 }
 
-async function show(context: CommandContext, address: Address): Promise<void> {
+async function show(context: Context<'open'>, address: Address): Promise<void> {
   context.output.result(address, address.url);
   if (isForPeople(context)) await openInBrowser(address.url);
 }
@@ -105,8 +106,8 @@ async function appsAt({ plan, record, runtime }: CliCluster): Promise<{ name: st
 }
 
 /** Makes a target's Marathon and Mesos available on this machine, for as long as this command runs. */
-async function serveTarget(context: CommandContext, target: AppTarget & { name: string }): Promise<void> {
-  if (argument(context, 'page') !== undefined)
+async function serveTarget(context: Context<'open'>, target: AppTarget & { name: string }): Promise<void> {
+  if (context.arguments.page !== undefined)
     throw new DevclusterError('usage', 'USAGE', 'For a target, only the console can be opened', {
       hint: 'Leave out the page.',
     });

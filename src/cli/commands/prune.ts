@@ -1,11 +1,11 @@
 import { type ClusterSandboxes, findEndedSandboxes, removeEndedSandboxes } from '../../cluster/ended-sandboxes.ts';
 import { type PrunedClusters, pruneOwned } from '../../cluster/prune.ts';
 import { describeRemnant, findRemnants, type Remnant, removeRemnant } from '../../cluster/remnants.ts';
-import { endLeftCommands } from '../../fixture/left-commands.ts';
+import { endLeftCommands } from '../../operations/temporary/left-commands.ts';
 import { exitCodes, messageOf } from '../../support/errors.ts';
 import { sizeText } from '../../support/size-text.ts';
+import type { Context } from '../commands.ts';
 import { clusterContext } from '../open-cluster.ts';
-import { type CommandContext, textOption } from '../spec.ts';
 import { canAsk, confirm } from '../terminal/ask.ts';
 
 interface Pruned extends PrunedClusters {
@@ -24,7 +24,7 @@ interface Outcome extends Pruned {
  * `prune`: removes what crashed commands and tests left behind and the sandboxes of ended tasks, after asking;
  * `prune --test`: removes clusters of tests whose process has ended, without asking.
  */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'prune'>): Promise<number> {
   const { isAnyLeft, ...result }: Outcome =
     context.options.test === true ? await pruneTests(context) : await pruneLeftovers(context);
   const { removed, failed, keptData, sandboxes = [] } = result;
@@ -42,14 +42,14 @@ export async function run(context: CommandContext): Promise<number> {
   return hasFailed ? exitCodes.unexpected : exitCodes.ok;
 }
 
-async function pruneTests(context: CommandContext): Promise<PrunedClusters> {
-  const owner = textOption(context, 'owner');
+async function pruneTests(context: Context<'prune'>): Promise<PrunedClusters> {
+  const owner = context.options.owner;
   if (owner === undefined) return pruneOwned(clusterContext(context));
   await endLeftCommands(owner);
   return pruneOwned(clusterContext(context), ({ id }) => id === owner);
 }
 
-async function pruneLeftovers(context: CommandContext): Promise<Outcome> {
+async function pruneLeftovers(context: Context<'prune'>): Promise<Outcome> {
   const clusters = clusterContext(context);
   const remnants = await findRemnants(clusters);
   const names = remnants.map(({ name }) => name);
@@ -79,14 +79,14 @@ function describeSandboxes(cluster: ClusterSandboxes): string {
   return `${cluster.name}: ${amountOf(cluster)} can be removed, with their output; the cluster and its volumes stay`;
 }
 
-function noteSkipped({ progress }: CommandContext, { name, skipped }: ClusterSandboxes): void {
+function noteSkipped({ progress }: Context<'prune'>, { name, skipped }: ClusterSandboxes): void {
   for (const reason of new Set(skipped.map(({ why }) => why))) {
     const nodes = skipped.filter(({ why }) => why === reason).map(({ node }) => node);
     progress.note(`${name}: sandboxes on ${nodes.join(', ')} are skipped: ${reason}.`);
   }
 }
 
-async function pruneRemnants(context: CommandContext, remnants: readonly Remnant[]): Promise<Pruned> {
+async function pruneRemnants(context: Context<'prune'>, remnants: readonly Remnant[]): Promise<Pruned> {
   const clusters = clusterContext(context);
   const result: Pruned = { removed: [], failed: [] };
   for (const remnant of remnants) {

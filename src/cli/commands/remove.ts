@@ -1,14 +1,14 @@
 import { removalOf } from '../../apps/deployments/removal.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext } from '../spec.ts';
 
 /** `remove APP`: removes the app, pod or group with that id. */
-export async function run(context: CommandContext): Promise<number> {
-  const id = appId(argument(context, 'app'));
+export async function run(context: Context<'remove'>): Promise<number> {
+  const id = appId(context.arguments.app);
   if (id === '/')
-    throw new DevclusterError('usage', 'USAGE', `'${argument(context, 'app')}' is not an app`, {
+    throw new DevclusterError('usage', 'USAGE', `'${context.arguments.app}' is not an app`, {
       hint: 'Name an app or a group, for instance /shop; `devcluster apps` lists them.',
     });
   const destination = await openApps(context);

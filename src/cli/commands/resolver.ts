@@ -4,23 +4,22 @@ import {
   installedResolver,
   installResolver,
   installScript,
-  type ResolverKind,
   removeScript,
   uninstallResolver,
 } from '../../cluster/resolver.ts';
 import { retry } from '../../support/retry.ts';
+import type { Context } from '../commands.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { argument, type CommandContext, textOption } from '../spec.ts';
 import { confirm } from '../terminal/ask.ts';
 
 /** `resolver [status|install|remove]`: controls whether all programs on this machine find the cluster's names. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'resolver'>): Promise<void> {
   const cluster = await openCluster(context);
   const { record, plan } = cluster;
   const { domain } = record.config.network;
   const installed = await installedResolver(cluster.context.records, record.name);
-  const chosen = textOption(context, 'for') as ResolverKind | undefined;
-  const action = argument(context, 'action') ?? 'status';
+  const chosen = context.options.for;
+  const action = context.arguments.action ?? 'status';
   if (action === 'status') return printStatus(context, cluster, domain, installed !== undefined);
 
   const kind = chosen ?? installed?.kind ?? findResolver();
@@ -40,7 +39,7 @@ export async function run(context: CommandContext): Promise<void> {
 
 /** @param patienceMs how long a resolver may need after its configuration has changed */
 async function printStatus(
-  context: CommandContext,
+  context: Context<'resolver'>,
   { record }: CliCluster,
   domain: string,
   installed: boolean,

@@ -1,11 +1,11 @@
 import { findPod } from '../../apps/find-pod.ts';
+import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext } from '../spec.ts';
 
 /** `restart-app APP`: an app or a pod. */
-export async function run(context: CommandContext): Promise<number> {
-  const id = appId(argument(context, 'app'));
+export async function run(context: Context<'restart-app'>): Promise<number> {
+  const id = appId(context.arguments.app);
   const destination = await openApps(context);
   const { marathon } = destination;
   const pod = await findPod(marathon, id);

@@ -1,8 +1,8 @@
 import { restart } from '../../cluster/lifecycle.ts';
+import type { Context } from '../commands.ts';
 import { runLifecycle } from '../lifecycle.ts';
-import type { CommandContext } from '../spec.ts';
 
 /** `restart [TARGET]` */
-export function run(context: CommandContext): Promise<void> {
+export function run(context: Context<'restart'>): Promise<void> {
   return runLifecycle(context, 'ready', restart);
 }

@@ -1,15 +1,15 @@
 import { findVersion } from '../../apps/deployments/history.ts';
+import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext, textOption } from '../spec.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history, by default the previous one.
  */
-export async function run(context: CommandContext): Promise<number> {
-  const id = appId(argument(context, 'app'));
+export async function run(context: Context<'rollback'>): Promise<number> {
+  const id = appId(context.arguments.app);
   const destination = await openApps(context);
-  const version = await findVersion(destination.marathon, id, textOption(context, 'to'));
+  const version = await findVersion(destination.marathon, id, context.options.to);
   return changeApps(context, destination, {
     title: `roll ${id} back to ${version}`,
     apps: [id],

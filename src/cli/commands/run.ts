@@ -1,77 +1,74 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { constants } from 'node:os';
 import { basename } from 'node:path';
+import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
-import type { Cluster } from '../../fixture/cluster.ts';
-import { saveFailure } from '../../fixture/failure.ts';
-import { ownerHere } from '../../fixture/reaper.ts';
-import { removeReports } from '../../fixture/report-folders.ts';
-import { runVariable } from '../../fixture/run-variable.ts';
-import { environmentOf, newName, startLoaded } from '../../fixture/start.ts';
-import { defaultArtifacts, type TestRun } from '../../fixture/test-run.ts';
+import type { Variables } from '../../operations/context.ts';
+import { entryVariables } from '../../operations/environment.ts';
+import { saveFailure } from '../../operations/reports/failure.ts';
+import { removeReports } from '../../operations/reports/folders.ts';
+import { deployFirstApps, environmentOf, newName, startTemporary } from '../../operations/temporary/cluster.ts';
+import { ownerHere } from '../../operations/temporary/reaper.ts';
+import { defaultArtifacts, runVariable } from '../../operations/temporary/test-run.ts';
 import { pastProxy } from '../../runtime/past-proxy.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/program-path.ts';
-import { clusterFlags, readConfiguration } from '../configuration.ts';
-import { argumentList, type CommandContext, textOption } from '../spec.ts';
-
-type Variables = Readonly<Record<string, string | undefined>>;
+import type { Context } from '../commands.ts';
+import { readConfiguration } from '../configuration.ts';
+import { settingValues } from '../setting-options.ts';
 
 /**
  * `run -- COMMAND…`: makes a cluster for one command, and exits with the command's exit code. Without a command, the
  * cluster lives until a signal.
  */
-export async function run(given: CommandContext): Promise<number> {
+export async function run(given: Context<'run'>): Promise<number> {
   const context = { ...given, env: environmentOf({}, given.env) };
-  const { globals, signal, progress } = context;
+  const { globals, options, progress } = context;
   const name = checkClusterName(globals.cluster ?? newName('run'));
-  const loaded = await readConfiguration(context, { ...clusterFlags(context), name, samples: false });
-  const artifacts = textOption(context, 'artifacts') ?? defaultArtifacts;
-  const cluster = await startLoaded({ loaded: forTests(loaded), env: context.env, progress, signal });
+  const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
+  const cluster = await startTemporary(context, forTests(loaded));
   try {
-    const command = argumentList(context, 'command');
-    progress.note(
-      `ready: ${Object.entries(cluster.environment)
-        .map(([key, value]) => `${key}=${value}`)
-        .join(' ')}`,
-    );
-    if (command.length > 0) {
-      const addresses = cluster.nodes.map(({ address }) => address);
-      return await executeTests(context, cluster, command, artifacts, {
-        ...context.env,
-        ...cluster.environment,
-        ...pastProxy(context.env, { ...cluster, addresses, domain: loaded.config.network.domain }),
-        [runVariable]: JSON.stringify(shared(name, artifacts)),
-      });
-    }
-    await aborted(signal);
+    await deployFirstApps(context, cluster, loaded.config.apps);
+    const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
+    const variables = { ...(hasApps && (await entryVariables(cluster.record.plan))), ...cluster.environment };
+    const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
+    progress.note(`ready: ${assignments.join(' ')}`);
+    if (context.arguments.command.length > 0) return await executeTests(context, cluster, variables);
+    await aborted(context.signal);
     return exitCodes.ok;
   } finally {
-    await cluster.stop();
+    await cluster.remove();
   }
-}
-
-/** Variables for the test files that the command runs, so that each gets its own namespace. */
-function shared(name: string, artifacts: string): TestRun {
-  return { workers: 'namespace', name, owner: ownerHere(), options: {}, artifacts };
 }
 
 /** Runs the command. If it fails, the state and logs of the cluster are saved. */
 async function executeTests(
-  context: CommandContext,
-  cluster: Cluster,
-  command: readonly string[],
-  artifacts: string,
-  env: Variables,
+  context: Context<'run'>,
+  { record, runtime }: OpenCluster,
+  variables: Variables,
 ): Promise<number> {
+  const {
+    env,
+    arguments: { command },
+    options: { artifacts = defaultArtifacts },
+  } = context;
+  const { name, plan } = record;
   await removeReports(artifacts);
   const startedAt = Date.now();
-  const code = await execute(context, command, env);
+  const code = await execute(context, command, {
+    ...env,
+    ...variables,
+    ...pastProxy(env, { ...plan, addresses: plan.nodes.map(({ site }) => site.address) }),
+    // The library reads this as a `TestRun`, so that each file of tests gets its own namespace.
+    [runVariable]: JSON.stringify({ workers: 'namespace', name, owner: ownerHere(), options: {}, artifacts }),
+  });
   if (code !== exitCodes.ok && !context.signal.aborted) {
     const test = { file: 'devcluster-run', name: basename(command[0] ?? ''), startedAt };
-    const report = await saveFailure(cluster, test, artifacts, context.env);
+    const report = await saveFailure(
+      { record, runtime, env, group: '/', isOwn: () => true, calls: [] },
+      test,
+      artifacts,
+    );
     // Commands are shown here as the user has typed this one.
     context.progress.note(report.replaceAll('npx devcluster', 'devcluster'));
   }
@@ -85,31 +82,33 @@ function forTests(loaded: LoadedConfig): LoadedConfig {
 }
 
 /** Runs the command in this process's group and terminal, and forwards signals to it. */
-async function execute({ signal }: CommandContext, command: readonly string[], env: Variables): Promise<number> {
+async function execute({ signal }: Context<'run'>, command: readonly string[], env: Variables): Promise<number> {
   const [file = '', ...args] = command;
-  const child = spawn(file, args, { stdio: 'inherit', env: { ...env } });
+  const { execa } = await import('execa');
+  const child = execa(file, args, {
+    stdio: 'inherit',
+    env,
+    extendEnv: false,
+    reject: false,
+    cleanup: false,
+    forceKillAfterDelay: false,
+  });
   const hand = () => handOn(child, signal);
   signal.addEventListener('abort', hand);
   if (signal.aborted) hand();
-  try {
-    const [code, ended] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
-    return code ?? 128 + (ended ? constants.signals[ended] : 0);
-  } catch (error) {
-    throw new DevclusterError(
-      'missing',
-      'COMMAND_NOT_STARTED',
-      isMissingProgram(error, file, env.PATH)
-        ? `There is no program '${file}' on the PATH`
-        : `'${file}' can't be run: ${String(error)}`,
-      { hint: 'Give a program and its arguments after --, or `sh -c` and a line.', cause: error },
-    );
-  } finally {
-    signal.removeEventListener('abort', hand);
-  }
+  const { exitCode, signal: ended, cause } = await child;
+  signal.removeEventListener('abort', hand);
+  if (ended) return 128 + constants.signals[ended];
+  if (exitCode !== undefined) return exitCode;
+  const message = isMissingProgram(cause, file, env.PATH)
+    ? `There is no program '${file}' on the PATH`
+    : `'${file}' can't be run: ${String(cause)}`;
+  const hint = 'Give a program and its arguments after --, or `sh -c` and a line.';
+  throw new DevclusterError('missing', 'COMMAND_NOT_STARTED', message, { hint, cause });
 }
 
 /** Ctrl-C in a terminal reaches the command directly, like all foreground processes. */
-function handOn(child: ChildProcess, { reason }: AbortSignal): void {
+function handOn(child: { kill(signal: NodeJS.Signals): unknown }, { reason }: AbortSignal): void {
   const details = reason instanceof DevclusterError ? (reason.details as { signal?: NodeJS.Signals }) : undefined;
   const name = details?.signal ?? 'SIGTERM';
   if (name !== 'SIGINT' || !process.stdin.isTTY) child.kill(name);

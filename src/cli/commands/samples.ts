@@ -1,35 +1,27 @@
 import { appsOfGroup } from '../../apps/definitions/definition.ts';
-import { sampleDefinitions, samplesGroup } from '../../apps/definitions/samples.ts';
-import { reportDeployments, runDeployment } from '../deploying/deploying.ts';
-import { clusterApps } from '../deploying/destination.ts';
+import { samplesGroup } from '../../apps/definitions/samples.ts';
+import { clusterApps } from '../../operations/destination.ts';
+import { samplesFor } from '../../operations/samples.ts';
+import type { Context } from '../commands.ts';
+import { changeApps } from '../deploying/deploying.ts';
 import { openCluster } from '../open-cluster.ts';
-import { sampleValues, templatesDir } from '../sample-values.ts';
-import { argument, type CommandContext } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `samples [list|deploy|remove]`. */
-export async function run(context: CommandContext): Promise<number> {
+export async function run(context: Context<'samples'>): Promise<number> {
   const cluster = await openCluster(context);
-  const { marathon, plan, site, runtime } = cluster;
-  const destination = clusterApps(cluster.context, cluster);
-  const action = argument(context, 'action') ?? 'list';
+  const { marathon } = cluster;
+  const destination = clusterApps(context, cluster);
+  const { action } = context.arguments;
   if (action === 'remove') {
-    const removal = () => marathon.removeGroup(samplesGroup, { force: true });
-    return reportDeployments(
-      context,
-      [await runDeployment(context, destination, { title: 'remove the samples', apps: [], change: removal })],
-      samplesGroup,
-    );
+    const change = () => marathon.removeGroup(samplesGroup, { force: true });
+    return changeApps(context, destination, { title: 'remove the samples', apps: [], change }, samplesGroup);
   }
-  const group = await sampleDefinitions(templatesDir, await sampleValues(plan, site, runtime));
-  if (action === 'deploy')
-    return reportDeployments(context, [
-      await runDeployment(context, destination, {
-        title: 'deploy the samples',
-        apps: [group.id],
-        change: () => marathon.putGroup(group, { force: true }),
-      }),
-    ]);
+  const group = await samplesFor(cluster);
+  if (action === 'deploy') {
+    const change = () => marathon.putGroup(group, { force: true });
+    return changeApps(context, destination, { title: 'deploy the samples', apps: [group.id], change });
+  }
   const deployed = new Map((await marathon.apps()).map((app) => [app.id, app]));
   const samples = appsOfGroup(group).map(({ id }) => ({
     id,

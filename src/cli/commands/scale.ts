@@ -1,13 +1,13 @@
 import { findPod, readApp } from '../../apps/find-pod.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext } from '../spec.ts';
 
 /** `scale APP N`. */
-export async function run(context: CommandContext): Promise<number> {
-  const id = appId(argument(context, 'app'));
-  const text = argument(context, 'instances') ?? '';
+export async function run(context: Context<'scale'>): Promise<number> {
+  const id = appId(context.arguments.app);
+  const text = context.arguments.instances;
   if (!/^\d+$/.test(text))
     throw new DevclusterError('usage', 'USAGE', `'${text}' is not a number of instances`, {
       hint: `For instance: devcluster scale ${id} 3`,

@@ -1,11 +1,12 @@
-import { describeSource, secretIn } from '../../apps/secrets/configured.ts';
+import { describeSource, type SecretSources, secretIn } from '../../apps/secrets/configured.ts';
 import { parseDotenv } from '../../apps/secrets/dotenv.ts';
 import { checkSecretName, noSuchSecret, type SecretStore, secretPath } from '../../apps/secrets/store.ts';
+import { secretStore, storeSecrets } from '../../operations/secrets.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { namedPath, readTextFile } from '../../support/text-file.ts';
+import type { Context } from '../commands.ts';
+import { configuredSecrets } from '../deploying/destination.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
-import { freshSecrets, secretStore } from '../secrets.ts';
-import { argument, type CommandContext } from '../spec.ts';
 import { confirm, readHidden } from '../terminal/ask.ts';
 import { formatTable } from '../terminal/table.ts';
 
@@ -13,11 +14,11 @@ import { formatTable } from '../terminal/table.ts';
  * `secret set|import|list|remove [NAME|FILE]`: reads values from standard input, a prompt or a file, and never prints
  * them.
  */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'secret'>): Promise<void> {
   const cluster = await openCluster(context);
   const store = secretStore(context, cluster.plan.name);
-  const name = argument(context, 'name');
-  switch (argument(context, 'action')) {
+  const name = context.arguments.name;
+  switch (context.arguments.action) {
     case 'set':
       return set(context, cluster, store, needed(name, 'devcluster secret set DB_PASSWORD'));
     case 'import':
@@ -34,7 +35,7 @@ function needed(value: string | undefined, example: string, what = 'secret'): st
   throw new DevclusterError('usage', 'USAGE', `Name the ${what}`, { hint: `For instance: ${example}` });
 }
 
-async function set(context: CommandContext, cluster: CliCluster, store: SecretStore, name: string): Promise<void> {
+async function set(context: Context<'secret'>, cluster: CliCluster, store: SecretStore, name: string): Promise<void> {
   const path = checkSecretName(name);
   const value = secretIn(await readHidden(context, `Value of ${name}:`));
   if (value.length === 0)
@@ -49,7 +50,7 @@ async function set(context: CommandContext, cluster: CliCluster, store: SecretSt
 }
 
 async function importFile(
-  context: CommandContext,
+  context: Context<'secret'>,
   cluster: CliCluster,
   store: SecretStore,
   file: string,
@@ -70,8 +71,8 @@ async function importFile(
   context.output.result({ imported: names }, await withUsers(cluster, names, summary));
 }
 
-async function list(context: CommandContext, cluster: CliCluster): Promise<void> {
-  const { store, sources, problems } = await freshSecrets(context, cluster);
+async function list(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
+  const { store, sources, problems } = await storeSecrets(context, cluster, await configuredSecrets(context, cluster));
   const stored = await store.list();
   const missing = Object.keys(sources).filter((name) => !stored.some((each) => each.name === name));
   const document = [
@@ -91,12 +92,17 @@ async function list(context: CommandContext, cluster: CliCluster): Promise<void>
   );
 }
 
-function from(sources: Awaited<ReturnType<typeof freshSecrets>>['sources'], name: string): string {
+function from(sources: SecretSources['sources'], name: string): string {
   const source = sources[name];
   return source ? describeSource(source) : 'devcluster secret';
 }
 
-async function remove(context: CommandContext, store: SecretStore, name: string, cluster: CliCluster): Promise<void> {
+async function remove(
+  context: Context<'secret'>,
+  store: SecretStore,
+  name: string,
+  cluster: CliCluster,
+): Promise<void> {
   if (!(await store.has(name))) throw noSuchSecret(name);
   const path = secretPath(name);
   const users = await usersOf(cluster, [path]);

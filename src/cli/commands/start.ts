@@ -1,8 +1,8 @@
 import { start } from '../../cluster/lifecycle.ts';
+import type { Context } from '../commands.ts';
 import { runLifecycle } from '../lifecycle.ts';
-import type { CommandContext } from '../spec.ts';
 
 /** `start [TARGET]` */
-export function run(context: CommandContext): Promise<void> {
+export function run(context: Context<'start'>): Promise<void> {
   return runLifecycle(context, 'ready', start);
 }

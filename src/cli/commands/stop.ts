@@ -1,8 +1,8 @@
 import { stop } from '../../cluster/lifecycle.ts';
+import type { Context } from '../commands.ts';
 import { runLifecycle } from '../lifecycle.ts';
-import type { CommandContext } from '../spec.ts';
 
 /** `stop [TARGET]` */
-export function run(context: CommandContext): Promise<void> {
+export function run(context: Context<'stop'>): Promise<void> {
   return runLifecycle(context, 'stopped', stop);
 }

@@ -1,18 +1,18 @@
 import { gzipSync } from 'node:zlib';
+import type { Context } from '../commands.ts';
 import { clusterName } from '../open-cluster.ts';
-import { type CommandContext, textOption } from '../spec.ts';
 import { type BundleFile, collectBundle } from '../support-bundle.ts';
 import { writeNewFile } from '../terminal/output.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `support-bundle`: writes a .tar.gz with everything that others need to help, without secrets. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'support-bundle'>): Promise<void> {
   const name = await clusterName(context);
   const collected = await collectBundle(context, name);
   const files = [{ name: 'CONTENTS.txt', content: `${contents(collected)}\n`, removed: 0 }, ...collected];
   const time = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
   const folder = `devcluster-${name}-${time}`;
-  const file = textOption(context, 'output') ?? `${folder}.tar.gz`;
+  const file = context.options.output ?? `${folder}.tar.gz`;
   const content = gzipSync(await pack(folder, files));
   await writeNewFile(context, file, content, 0o600);
   const removed = collected.reduce((sum, each) => sum + each.removed, 0);

@@ -13,13 +13,13 @@ import {
 import { createMarathonClient } from '../../clients/marathon.ts';
 import { readCertificates } from '../../support/certificates.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
-import { argument, type CommandContext, textOption } from '../spec.ts';
+import type { Context } from '../commands.ts';
 import { readHidden } from '../terminal/ask.ts';
 import { formatTable } from '../terminal/table.ts';
 
 /** `target add|list|use|remove [NAME] [URL]`: manages other Marathons that apps can be deployed to. */
-export async function run(context: CommandContext): Promise<void> {
-  switch (argument(context, 'action')) {
+export async function run(context: Context<'target'>): Promise<void> {
+  switch (context.arguments.action) {
     case 'add':
       return add(context);
     case 'use':
@@ -31,12 +31,12 @@ export async function run(context: CommandContext): Promise<void> {
   }
 }
 
-async function add(context: CommandContext): Promise<void> {
+async function add(context: Context<'target'>): Promise<void> {
   const name = checkTargetName(nameOf(context));
-  const url = checkTargetUrl(argument(context, 'url') ?? '');
+  const url = checkTargetUrl(context.arguments.url ?? '');
   const file = targetsFile(context.env);
   const targets = await readTargets(file);
-  const caFile = textOption(context, 'ca');
+  const caFile = context.options.ca;
   const target: AppTarget = {
     url,
     ...(await credentials(context, name)),
@@ -59,8 +59,8 @@ async function add(context: CommandContext): Promise<void> {
   );
 }
 
-async function credentials(context: CommandContext, name: string): Promise<Pick<AppTarget, 'credentials'>> {
-  const user = textOption(context, 'user');
+async function credentials(context: Context<'target'>, name: string): Promise<Pick<AppTarget, 'credentials'>> {
+  const user = context.options.user;
   if (user !== undefined && context.options.token === true)
     throw new DevclusterError('usage', 'USAGE', "--user and --token can't be used together", {
       hint: 'Leave one out.',
@@ -88,7 +88,7 @@ async function tryOut({ url, credentials, caFile }: AppTarget): Promise<string |
   }
 }
 
-async function use(context: CommandContext): Promise<void> {
+async function use(context: Context<'target'>): Promise<void> {
   const name = nameOf(context);
   const file = targetsFile(context.env);
   const { current: _, ...known } = await readTargets(file);
@@ -104,7 +104,7 @@ async function use(context: CommandContext): Promise<void> {
   );
 }
 
-async function remove(context: CommandContext): Promise<void> {
+async function remove(context: Context<'target'>): Promise<void> {
   const name = nameOf(context);
   const file = targetsFile(context.env);
   const { current, targets } = await readTargets(file);
@@ -115,7 +115,7 @@ async function remove(context: CommandContext): Promise<void> {
 }
 
 /** Never shows a password or a token. */
-async function list(context: CommandContext): Promise<void> {
+async function list(context: Context<'target'>): Promise<void> {
   const { current = ownCluster, targets } = await readTargets(targetsFile(context.env));
   const document = Object.entries(targets).map(([name, { url, credentials, caFile }]) => ({
     name,
@@ -132,8 +132,8 @@ async function list(context: CommandContext): Promise<void> {
   context.output.result(document, formatTable([['', 'TARGET', 'URL', 'AUTH'].map(bold), ...rows]));
 }
 
-function nameOf(context: CommandContext): string {
-  const name = argument(context, 'name');
+function nameOf(context: Context<'target'>): string {
+  const name = context.arguments.name;
   if (name) return name;
   throw new DevclusterError('usage', 'USAGE', 'Name a target', {
     hint: 'For instance: devcluster target add shared https://marathon.example.com',

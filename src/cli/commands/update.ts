@@ -2,14 +2,14 @@ import { changedFields } from '../../apps/definitions/set-fields.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { readApp } from '../../apps/find-pod.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
-import { argument, type CommandContext, listOption } from '../spec.ts';
 
 /** `update APP --set env.X=…`. */
-export async function run(context: CommandContext): Promise<number> {
-  const id = appId(argument(context, 'app'));
-  const settings = listOption(context, 'set');
+export async function run(context: Context<'update'>): Promise<number> {
+  const id = appId(context.arguments.app);
+  const settings = context.options.set ?? [];
   if (settings.length === 0)
     throw new DevclusterError('usage', 'USAGE', 'Nothing to change', {
       hint: `For instance: devcluster update ${id} --set env.COLOR=tomato`,

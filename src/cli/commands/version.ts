@@ -1,8 +1,8 @@
 import { thisBuild } from '../../support/build.ts';
-import type { CommandContext } from '../spec.ts';
+import type { Context } from '../commands.ts';
 
 /** `version`; bin/devcluster.js answers the plain form itself, without loading this file. */
-export async function run(context: CommandContext): Promise<void> {
+export async function run(context: Context<'version'>): Promise<void> {
   const { version, commit } = thisBuild();
   context.output.result({ version, commit, node: process.version }, version);
 }

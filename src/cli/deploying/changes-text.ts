@@ -54,17 +54,3 @@ function whereTheyDiffer(...texts: [string, string]): string[] {
   const begin = common - lead;
   return texts.map((text) => short(begin > 1 ? `…${text.slice(begin)}` : text));
 }
-
-/** Hides these values wherever they occur in the changes. */
-export function hideValues(changes: readonly AppChange[], values: readonly string[]): AppChange[] {
-  const secret = values.filter((value) => value !== '');
-  if (secret.length === 0) return [...changes];
-  const hide = (value: unknown): unknown => {
-    if (typeof value === 'string') return secret.reduce((text, each) => text.replaceAll(each, '(secret)'), value);
-    if (Array.isArray(value)) return value.map(hide);
-    if (value !== null && typeof value === 'object')
-      return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, hide(member)]));
-    return value;
-  };
-  return changes.map((change) => ({ ...change, differences: hide(change.differences) as Difference[] }));
-}

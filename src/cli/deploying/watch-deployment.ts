@@ -3,18 +3,21 @@ import { namesPathIn } from '../../apps/definitions/labels.ts';
 import { withoutIgnored } from '../../apps/source/git.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
+import { deployPlanned, type PlannedDeployment, planDeployment } from '../../operations/deploy/plan.ts';
+import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { type FileWatch, watchFiles } from '../../support/file-watch.ts';
 import { isOpenPipe, namedPath } from '../../support/text-file.ts';
+import type { Context } from '../commands.ts';
 import { formatError } from '../errors.ts';
-import type { CommandContext } from '../spec.ts';
 import { createStyle } from '../terminal/style.ts';
 import { taskLinePrinter } from '../terminal/task-lines.ts';
 import { createAppWrittenFilter } from './app-written-files.ts';
 import { formatChanges } from './changes-text.ts';
-import { confirmChange, type Destination } from './destination.ts';
-import { definitionPaths, deployPlanned, type PlannedDeployment, planDeployment } from './planned-deployment.ts';
+import { deployOptions } from './deploying.ts';
+import { confirmChange } from './destination.ts';
+import { definitionPaths, planOptions } from './plan-options.ts';
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
@@ -23,7 +26,7 @@ const earlierLines = 10;
  * Deploys, and deploys again whenever a definition or a file that its apps may run is saved, until Ctrl-C. Each
  * deployment replaces the previous one if that is still running. Meanwhile, the output of the tasks is shown.
  */
-export async function watchDeployment(context: CommandContext, destination: Destination): Promise<number> {
+export async function watchDeployment(context: Context<'deploy'>, destination: Destination): Promise<number> {
   const paths = definitionPaths(context).map((path) => namedPath(context.cwd, path));
   if (paths.some(isOpenPipe))
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
@@ -72,13 +75,13 @@ const describeAppWritten = (file: string) =>
   'better let the app write into its sandbox, or name the file in .gitignore.';
 
 async function deployAgain(
-  context: CommandContext,
+  context: Context<'deploy'>,
   destination: Destination,
   files: FileWatch,
   saved: readonly string[],
   onPlanned: (planned: PlannedDeployment) => void,
 ): Promise<void> {
-  const planned = await planDeployment(context, destination, true, saved);
+  const planned = await planDeployment(context, destination, { ...(await planOptions(context, true)), saved });
   onPlanned(planned);
   files.add(sourcesOf(planned));
   if (saved.length > 0) {
@@ -86,16 +89,16 @@ async function deployAgain(
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
   }
-  const outcomes = await deployPlanned(context, destination, planned);
+  const outcomes = await deployPlanned(context, destination, planned, await deployOptions(context, destination));
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
 }
 
 /** The folders with files that apps may run. */
-function sourcesOf({ definitions, contexts }: PlannedDeployment): string[] {
+function sourcesOf({ definitions, images }: PlannedDeployment): string[] {
   const named = definitions.flatMap(({ sources, apps, groups }) =>
     sources && namesPathIn(sources, [apps, groups]) ? [sources] : [],
   );
-  return [...named, ...contexts];
+  return [...named, ...images.map(({ folder }) => folder)];
 }
 
 /** Resolves when files have been saved that git doesn't ignore. */
@@ -108,7 +111,7 @@ async function savedSources(files: FileWatch): Promise<string[]> {
 }
 
 async function followOutput(
-  context: CommandContext,
+  context: Context<'deploy'>,
   destination: Destination,
   apps: ReadonlySet<string>,
 ): Promise<void> {

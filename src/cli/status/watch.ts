@@ -1,12 +1,12 @@
 import { askMarathon, evidenceOf } from '../../apps/troubles/ask.ts';
 import { findTroubles } from '../../apps/troubles/trouble.ts';
 import { clusterStatus, type StatusDocument } from '../../cluster/status.ts';
+import { removedError } from '../../operations/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { sleep } from '../../support/retry.ts';
 import { createAutoResetEvent } from '../../support/settle.ts';
 import { type CliCluster, clusterContext, openCluster } from '../open-cluster.ts';
-import { removedError } from '../removed-cluster.ts';
 import type { CommandContext } from '../spec.ts';
 import { textFor } from '../terminal/style.ts';
 import { statusChanges } from './changes.ts';

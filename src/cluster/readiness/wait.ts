@@ -1,4 +1,4 @@
-import { defaults } from '../../config/defaults.ts';
+import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
@@ -24,7 +24,7 @@ const readLines = 100;
 
 /** The limit in seconds for a whole start: the configured one; by default, longer with programs that start slowly. */
 export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): number {
-  if (timeouts.up !== defaults.timeouts.up) return timeouts.up;
+  if (timeouts.up !== settings['timeouts.up'].default) return timeouts.up;
   const slowest = plan.nodes.flatMap(servicesOf).map(({ startSeconds }) => startSeconds ?? 0);
   return timeouts.up + Math.max(0, ...slowest);
 }

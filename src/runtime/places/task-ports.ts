@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { defaults } from '../../config/defaults.ts';
+import { nodeDefaults } from '../../config/settings.ts';
 import type { NodeSite, PortRange, Site } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -76,7 +76,7 @@ export function findLocalPorts(
       },
     );
   };
-  return request.nodes.map(({ name, taskPorts: count = defaults.node.ports }, i) => {
+  return request.nodes.map(({ name, taskPorts: count = nodeDefaults.ports }, i) => {
     const site = kept.find((node) => node.name === name);
     const had: KnownPorts = known?.nodes.find((node) => node.name === name)?.ports ?? {};
     const names = had['console-apps'] ?? (i === 0 ? request.ports['console-apps'] : undefined);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { sampleDefinitions } from '../../../src/apps/definitions/samples.ts';
-import { templatesDir } from '../../../src/cli/sample-values.ts';
+import { templatesDir } from '../../../src/operations/samples.ts';
 
 const values = {
   cluster: { name: 'test', domain: 'mesos' },

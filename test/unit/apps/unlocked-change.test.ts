@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { changeUnlocked } from '../../../src/apps/deployments/unlocked-change.ts';
-import { runDeployment } from '../../../src/cli/deploying/deploying.ts';
-import { ownDeployments } from '../../../src/cli/deploying/own-deployments.ts';
-import type { CommandContext } from '../../../src/cli/spec.ts';
 import { createMarathonClient, type Force, type MarathonClient, marathonError } from '../../../src/clients/marathon.ts';
+import type { OperationContext } from '../../../src/operations/context.ts';
+import { runDeployment } from '../../../src/operations/deploy/deploy.ts';
+import { ownDeployments } from '../../../src/operations/deploy/own-deployments.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
@@ -48,15 +48,13 @@ describe('a deployment in the way of a change', () => {
       deployments: () => Promise.reject(new Error('no answer')),
     } as unknown as MarathonClient;
     const context = {
-      options: {},
       progress: { steps: () => [] },
       signal: new AbortController().signal,
-      lastWords: new Set(),
-    } as unknown as CommandContext;
+    } as unknown as OperationContext;
     const own = ownDeployments(folder, false);
     const place = { name: 'dev', url: 'http://dev', remote: false, marathon, mesos: async () => undefined, own };
     const old = { title: 'deploy /a', apps: ['/a'], change: async () => ({ ...result, deploymentId: 'old' }) };
-    await expect(runDeployment(context, place, old)).rejects.toThrow('no answer');
+    await expect(runDeployment(context, place, old, { timeoutSeconds: 120 })).rejects.toThrow('no answer');
     expect(await change(false)).toBe(result);
   });
 });
@@ -72,16 +70,19 @@ describe('a command whose Marathon becomes unreachable after it has accepted the
         answers.shift() ?? Promise.reject(new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'no answer')),
     } as unknown as MarathonClient;
     const context = {
-      options: { timeout: 0.001 },
       progress: { steps: () => [] },
       signal: new AbortController().signal,
-      lastWords: new Set(),
-    } as unknown as CommandContext;
+    } as unknown as OperationContext;
     // Records can't be written below a file; that doesn't fail the deployment.
     const own = ownDeployments('/dev/null/deployments', false);
     const place = { name: 'dev', url: 'http://dev', remote: false, marathon, mesos: async () => undefined, own };
     await expect(
-      runDeployment(context, place, { title: 'deploy /a', apps: ['/a'], change: async () => result }),
+      runDeployment(
+        context,
+        place,
+        { title: 'deploy /a', apps: ['/a'], change: async () => result },
+        { timeoutSeconds: 0.001 },
+      ),
     ).rejects.toMatchObject({
       code: 'SERVICE_UNREACHABLE',
       message: expect.stringContaining('Marathon has stored the change'),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../../src/cli/commands.ts';
+import { loadCommand } from '../../../src/cli/load-command.ts';
 import { parseArguments } from '../../../src/cli/parse.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 
@@ -106,6 +107,6 @@ describe('the table of commands', () => {
   });
 
   it('leads to commands that can be run', async () => {
-    for (const { name, load } of commands) expect(typeof (await load()).run, name).toBe('function');
+    for (const { name } of commands) expect(typeof (await loadCommand(name)).run, name).toBe('function');
   });
 });

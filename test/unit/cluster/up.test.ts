@@ -2,8 +2,6 @@ import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { secretStore } from '../../../src/cli/secrets.ts';
-import type { CommandContext } from '../../../src/cli/spec.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { credentialsOf } from '../../../src/cluster/credentials.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
@@ -13,6 +11,7 @@ import { type ClusterRecord, createRecords, type PlannedRecord } from '../../../
 import { clusterStatus } from '../../../src/cluster/status.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
+import { secretStore } from '../../../src/operations/secrets.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
 import { silentProgress } from '../../../src/support/progress.ts';
 import { skipped } from '../../support/skipped.ts';
@@ -411,7 +410,7 @@ describe('up that fails', () => {
 
   it('names the service that was not ready when the time is up', async () => {
     notReady.set('node-3/zookeeper', 'it has not joined a quorum');
-    await expect(bringUp({ timeout: 0.3 })).rejects.toMatchObject({
+    await expect(bringUp({ 'timeouts.up': 0.3 })).rejects.toMatchObject({
       kind: 'timeout',
       code: 'NOT_READY',
       message: expect.stringContaining(
@@ -424,7 +423,7 @@ describe('up that fails', () => {
 
   it('keeps a failed cluster with --keep-failed, and the next up repairs it', async () => {
     notReady.set('zookeeper', 'it has not joined a quorum');
-    await expect(bringUp({ timeout: 0.3 }, { keepFailed: true })).rejects.toMatchObject({ code: 'NOT_READY' });
+    await expect(bringUp({ 'timeouts.up': 0.3 }, { keepFailed: true })).rejects.toMatchObject({ code: 'NOT_READY' });
     expect(await record()).toMatchObject({ phase: 'creating' });
     expect(runtime.units.get('node-1')).toBe('running');
     notReady.clear();
@@ -484,10 +483,11 @@ describe.skipIf(skipped(process.getuid?.() === 0, "another user's clusters", 'on
       await expect(bringUp()).rejects.toMatchObject({ kind: 'conflict', code: 'OTHERS_FOLDER' });
       await expect(start(context, 'test', { wait: false })).rejects.toMatchObject({ code: 'OTHERS_FOLDER' });
       expect(runtime.calls).toEqual([]);
-      const cli = { env: { XDG_STATE_HOME: folder }, progress: silentProgress, signal: context.signal };
-      await expect(secretStore(cli as unknown as CommandContext, 'test').set('PASSWORD', 'x')).rejects.toMatchObject({
-        code: 'OTHERS_FOLDER',
-      });
+      await expect(secretStore({ env: { XDG_STATE_HOME: folder } }, 'test').set('PASSWORD', 'x')).rejects.toMatchObject(
+        {
+          code: 'OTHERS_FOLDER',
+        },
+      );
       await expect(down(context, 'test', { keepData: true, wait: false })).rejects.toMatchObject({
         code: 'OTHERS_FOLDER',
       });

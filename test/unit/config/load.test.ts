@@ -71,7 +71,7 @@ describe('the order of precedence', () => {
 
   it('leaves what an override does not mention', async () => {
     await write('network: { domain: Example.Test, resolvers: [10.0.0.1] }\ntimeouts: { service: 5 }\n');
-    const { config } = await load({ env: { DEVCLUSTER_DOMAIN: 'other.test' }, flags: { timeout: 7 } });
+    const { config } = await load({ env: { DEVCLUSTER_DOMAIN: 'other.test' }, flags: { 'timeouts.up': 7 } });
     expect(config.network).toMatchObject({ domain: 'other.test', resolvers: ['10.0.0.1'] });
     expect(config.timeouts).toMatchObject({ up: 7, service: 5 });
   });
@@ -90,7 +90,9 @@ describe('the order of precedence', () => {
 
   it('checks a registry as the file does', async () => {
     const registry = 'https://mirror.example.com/';
-    await expect(load({ flags: { registry } })).rejects.toThrow('--registry: must be a registry like mirror.');
+    await expect(load({ flags: { 'images.registry': registry } })).rejects.toThrow(
+      '--registry: must be a registry like mirror.',
+    );
     await expect(load({ env: { DEVCLUSTER_REGISTRY: registry } })).rejects.toThrow('DEVCLUSTER_REGISTRY: must be');
   });
 });
@@ -213,7 +215,7 @@ ports:
 
   it('lists the known keys when none is near', async () => {
     const [mistake] = await mistakesOf('network: { qqqqqqqq: 1 }\n');
-    expect(mistake).toContain('known keys: addresses, subnet, domain, publish, share, credentials, pages, resolvers');
+    expect(mistake).toContain('known keys: addresses, domain, resolvers, credentials, pages, share, subnet, publish');
   });
 
   it('says where its syntax is wrong', async () => {

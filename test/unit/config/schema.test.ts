@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { defaults } from '../../../src/config/defaults.ts';
 import { defaultClusterName } from '../../../src/config/names.ts';
 import { jsonSchema } from '../../../src/config/schema.ts';
 
 describe('schema/devcluster.schema.json', () => {
   it('quotes the defaults', () => {
     const { properties } = jsonSchema() as { properties: Record<string, { default?: unknown; description?: string }> };
-    expect(properties.nodes?.default).toBe(defaults.nodes);
-    expect(properties.timing?.default).toBe(defaults.timing);
+    expect(properties.nodes?.default).toBe(3);
+    expect(properties.timing?.default).toBe('development');
     expect(Object.values(properties).every(({ description }) => description)).toBe(true);
   });
 });

@@ -1,0 +1,29 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { projectNames } from '../../apps/definitions/files.ts';
+import type { PlanOptions } from '../../operations/deploy/plan.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { Context } from '../commands.ts';
+import { clusterName } from '../open-cluster.ts';
+import type { CommandContext } from '../spec.ts';
+
+/** @param builds whether to build `{{image}}`, or only to name it */
+export async function planOptions(context: Context<'deploy'>, builds: boolean): Promise<PlanOptions> {
+  const { build, pull, image, plainSecrets, force = false } = context.options;
+  return {
+    paths: definitionPaths(context),
+    image: { build: !builds ? 'never' : pull ? 'pull' : build ? 'always' : 'missing', repository: image },
+    plainSecretsOf: plainSecrets ? await clusterName(context) : undefined,
+    force,
+  };
+}
+
+/** The files and folders that a command names; by default, the definition of the project in the current folder. */
+export function definitionPaths(context: CommandContext<object, { file: string[] }>): string[] {
+  const paths = context.arguments.file;
+  if (paths.length > 0) return paths;
+  for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
+  throw new DevclusterError('usage', 'NO_DEFINITIONS', 'There is no marathon.json (.yml, .yaml) in this folder', {
+    hint: 'Write one, or name the file: devcluster deploy my-app.json',
+  });
+}

@@ -1,0 +1,261 @@
+import { defaultBudgets } from '../protocols/budgets.ts';
+import { components } from '../protocols/components.ts';
+import { clusterNamePattern, clusterNameRule, registryPattern, registryRule } from './names.ts';
+import { imageSetNames, type RawConfig } from './types.ts';
+
+/** What values a setting has. */
+export type Kind =
+  | { kind: 'choice' | 'choices'; choices: readonly string[] }
+  /** @property rule completes "must be …" */
+  | { kind: 'text' | 'texts'; pattern?: RegExp; rule?: string }
+  | { kind: 'boolean' | 'seconds' | 'megabytes' | 'count' | 'address' | 'addresses' | 'subnet' | 'nodes' }
+  /** Its schema is in schema.ts, and it has neither a flag nor a variable. */
+  | { kind: 'structure' };
+
+/** An option of the command line that overrides a setting. */
+interface Flag {
+  /** In Commander's form. */
+  flags: string;
+  summary: string;
+  /** The commands that have it. */
+  commands: readonly string[];
+}
+
+export type Setting<Value = unknown> = Kind & {
+  /** Editors show it. */
+  description: string;
+  default?: Value;
+  flag?: Flag;
+  variable?: `DEVCLUSTER_${string}`;
+  /** A value from a flag or a variable holds for later `up`s of the cluster, until something sets another. */
+  isKept?: true;
+};
+
+/** The keys that only group other settings, with their descriptions. */
+export const sections = {
+  images: 'Where the images of the real programs come from',
+  network: 'Addresses and names',
+  timeouts: 'Timeouts',
+  budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes don't count",
+} as const;
+
+type Section = keyof typeof sections;
+type Leaves = Omit<RawConfig, Section | 'version'>;
+type In<S extends Section> = NonNullable<RawConfig[S]>;
+type Rows<Values, Prefix extends string = ''> = {
+  [K in keyof Values & string as `${Prefix}${K}`]-?: Setting<Values[K]>;
+};
+
+export const maxNodes = 50;
+export const nodeDefaults = { cpus: 4, mem: 4096, disk: 10000, gpus: 0, ports: 100 } as const;
+
+/**
+ * The settings of devcluster.yml by their paths. The schema, the defaults, the variables and the options of commands are
+ * derived from these rows; the compiler asks for one for each member of `RawConfig`.
+ */
+export const settings = {
+  name: {
+    kind: 'text',
+    pattern: clusterNamePattern,
+    rule: clusterNameRule,
+    description: 'Name of the cluster. Default: DEVCLUSTER_NAME, else dev-<user>',
+    variable: 'DEVCLUSTER_NAME',
+  },
+  runtime: {
+    kind: 'choice',
+    choices: ['auto', 'docker', 'process'],
+    default: 'auto',
+    description: 'Where services run',
+    variable: 'DEVCLUSTER_RUNTIME',
+    flag: {
+      flags: '--runtime <runtime>',
+      summary: 'where services run; default: auto (docker if it answers)',
+      commands: ['up', 'run', 'init'],
+    },
+    isKept: true,
+  },
+  engine: {
+    kind: 'choice',
+    choices: ['auto', 'mesos', 'embedded'],
+    default: 'auto',
+    description: 'Whose programs run',
+    variable: 'DEVCLUSTER_ENGINE',
+    flag: {
+      flags: '--engine <engine>',
+      summary: 'whose programs run; default: auto (mesos if its images are here)',
+      commands: ['up', 'run', 'init'],
+    },
+    isKept: true,
+  },
+  timing: {
+    kind: 'choice',
+    choices: ['development', 'production'],
+    default: 'development',
+    description: "Timeouts and intervals that suit development, or the programs' own defaults",
+    variable: 'DEVCLUSTER_TIMING',
+    isKept: true,
+  },
+  nodes: {
+    kind: 'nodes',
+    default: 3,
+    description: 'How many nodes, or a list of them',
+    variable: 'DEVCLUSTER_NODES',
+    flag: { flags: '--nodes <n>', summary: 'number of nodes; default: 3', commands: ['up', 'run', 'init'] },
+    isKept: true,
+  },
+  components: { kind: 'structure', description: 'What differs for a component on all nodes' },
+  only: {
+    kind: 'choices',
+    choices: components,
+    description: 'The components that the cluster has. Default: all that are not set to false under `components`',
+    variable: 'DEVCLUSTER_ONLY',
+    flag: {
+      flags: '--only <component>',
+      summary: 'only this component; repeatable, or a list with commas',
+      commands: ['up', 'run'],
+    },
+    isKept: true,
+  },
+  'images.set': {
+    kind: 'choice',
+    choices: ['auto', ...imageSetNames],
+    default: 'auto',
+    description: 'Which set of images the real programs come from. Default: the one that suits the Docker engine',
+    variable: 'DEVCLUSTER_IMAGES',
+    flag: { flags: '--set <set>', summary: 'set of images', commands: ['images'] },
+    isKept: true,
+  },
+  'images.registry': {
+    kind: 'text',
+    pattern: registryPattern,
+    rule: registryRule,
+    description: "A registry that has the same images, put before each of the set's references",
+    variable: 'DEVCLUSTER_REGISTRY',
+    flag: { flags: '--registry <registry>', summary: 'a registry that mirrors them', commands: ['images'] },
+    isKept: true,
+  },
+  'images.dockerCli': {
+    kind: 'text',
+    pattern: /^[^\s]+$/,
+    rule: "an image, 'auto' or 'none'",
+    default: 'auto',
+    description:
+      "An image whose /usr/local/bin/docker, a static program, is the docker command of real agents; 'none': their own image's. 'auto' takes docker:28-cli where the set's Mesos has none that today's engines accept",
+  },
+  'network.addresses': {
+    kind: 'choice',
+    choices: ['auto', 'per-node', 'port-blocks'],
+    default: 'auto',
+    description: 'A loopback address for each node, or a block of ports for each on one address',
+    variable: 'DEVCLUSTER_ADDRESSES',
+    isKept: true,
+  },
+  'network.domain': {
+    kind: 'text',
+    pattern: /^[a-zA-Z0-9-]+(\.[a-zA-Z0-9-]+)*$/,
+    rule: 'a domain name',
+    default: 'mesos',
+    description: 'Domain of Mesos-DNS',
+    variable: 'DEVCLUSTER_DOMAIN',
+    isKept: true,
+  },
+  'network.resolvers': {
+    kind: 'addresses',
+    default: [],
+    description: "Where Mesos-DNS sends other names. Default: the system's resolvers",
+  },
+  'network.credentials': {
+    kind: 'boolean',
+    default: false,
+    description:
+      'Whether clients need a user and a password, which devcluster makes and `devcluster env` prints; for local processes',
+  },
+  'network.pages': {
+    kind: 'texts',
+    pattern: /^https?:\/\/[^/\s]+$/,
+    rule: 'an origin like https://dashboard.example.com, without a path',
+    default: [],
+    description:
+      "Web pages, by their origins, that may read Mesos' state and its tasks' output by JSONP besides Mesos' own",
+  },
+  'network.share': {
+    kind: 'boolean',
+    description:
+      "Whether everybody who reaches the cluster's ports may use it, and thereby run commands as you. Default: only if `publish` is set to an address that others reach",
+  },
+  'network.subnet': { kind: 'subnet', description: "Subnet of the cluster's network" },
+  'network.publish': { kind: 'address', description: 'Address to listen on instead of loopback ones' },
+  ports: {
+    kind: 'structure',
+    description: 'Fixed ports; one that is taken is an error. Default: the standard ones, shifted when one is taken',
+  },
+  apps: { kind: 'structure', default: [], description: 'Files or folders with app definitions that `up` deploys' },
+  catalog: {
+    kind: 'structure',
+    default: [],
+    description:
+      'What the apps need of the catalog, such as postgres, by name, folder or git URL; `up` adds it before them',
+  },
+  samples: {
+    kind: 'boolean',
+    default: true,
+    description: 'Whether `up` deploys the sample apps',
+    variable: 'DEVCLUSTER_SAMPLES',
+    flag: { flags: '--no-samples', summary: "don't deploy the sample apps", commands: ['up', 'init'] },
+  },
+  secrets: {
+    kind: 'structure',
+    default: {},
+    description: 'Secrets by name, each read from a file or a variable when an app needs it',
+  },
+  seed: {
+    kind: 'text',
+    description: "Makes the random choices of devcluster's own servers repeatable: ports, ids, election timeouts",
+    variable: 'DEVCLUSTER_SEED',
+    flag: { flags: '--seed <text>', summary: "seed for the servers' random choices", commands: ['up', 'run'] },
+  },
+  'timeouts.up': {
+    kind: 'seconds',
+    default: 120,
+    description: 'Seconds for `up` as a whole',
+    variable: 'DEVCLUSTER_TIMEOUT',
+    flag: {
+      flags: '--timeout <seconds>',
+      summary: 'how long to wait until it is ready; default: 120, more for real programs',
+      commands: ['up', 'run', 'start', 'restart'],
+    },
+  },
+  'timeouts.service': { kind: 'seconds', default: 60, description: 'Seconds for a component to get ready' },
+  'timeouts.deployment': { kind: 'seconds', default: 120, description: 'Seconds for a deployment' },
+  'budgets.output': {
+    kind: 'megabytes',
+    default: defaultBudgets.output,
+    description:
+      "MB for each of a task's stdout and stderr, and for Docker's copy of them; the oldest output is dropped",
+  },
+  'budgets.endedSandboxes': {
+    kind: 'megabytes',
+    default: defaultBudgets.endedSandboxes,
+    description: 'MB for the sandboxes of ended tasks on each node; the oldest are removed',
+  },
+  'budgets.endedSandboxCount': {
+    kind: 'count',
+    default: defaultBudgets.endedSandboxCount,
+    description: 'How many sandboxes of ended tasks each node keeps',
+  },
+} as const satisfies Rows<Leaves> &
+  Rows<In<'images'>, 'images.'> &
+  Rows<In<'network'>, 'network.'> &
+  Rows<In<'timeouts'>, 'timeouts.'> &
+  Rows<In<'budgets'>, 'budgets.'>;
+
+export type SettingPath = keyof typeof settings;
+
+export const settingRows = Object.entries(settings) as [SettingPath, Setting][];
+
+/** A copy of an object with a value at the path of a setting. */
+export function withSetting<T extends object>(object: T, path: string, value: unknown): T {
+  const [key = '', inner] = path.split('.');
+  const section = (object as Record<string, object | undefined>)[key];
+  return { ...object, [key]: inner === undefined ? value : { ...section, [inner]: value } };
+}

@@ -1,0 +1,138 @@
+import { withEntry } from '../apps/catalog/find.ts';
+import { entryId, installedAs } from '../apps/catalog/installed.ts';
+import { type EntryPlace, placeAt, placeIn } from '../apps/catalog/place.ts';
+import { type EntryWish, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
+import { changesOf } from '../apps/deployments/defined-changes.ts';
+import { isInRepository } from '../config/entry-names.ts';
+import type { AppInfo } from '../protocols/marathon/types.ts';
+import { statePaths } from '../runtime/paths.ts';
+import { DevclusterError } from '../support/errors.ts';
+import { withLock } from '../support/lock.ts';
+import type { OperationContext } from './context.ts';
+import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
+import type { Destination } from './destination.ts';
+import { checkSecrets } from './secrets.ts';
+
+/** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
+export const entryTimeoutSeconds = 600;
+
+/** What an entry needs to know about the place. @param apps the apps that run there */
+export function entryPlace({ env }: OperationContext, destination: Destination, apps: readonly AppInfo[]): EntryPlace {
+  return destination.cluster ? placeIn(destination.cluster.plan, env, apps) : placeAt(destination, env, apps);
+}
+
+/**
+ * Checks, before a cluster is created for them, that entries exist and that no two have the same name. Entries in git
+ * repositories are skipped, so that they are fetched only once.
+ */
+export async function checkEntries(context: OperationContext, entries: readonly string[]): Promise<void> {
+  const known = new Map<string, string>();
+  for (const entry of entries.filter((each) => !isInRepository(each))) {
+    const name = await withEntry(entry, context, async (found) => found.name);
+    const other = known.get(name);
+    if (other !== undefined)
+      throw new DevclusterError('usage', 'NAME_TAKEN', `${other} and ${entry} would both be ${entryId(name)}`, {
+        hint: 'Rename the folder of one of them; `catalog` in devcluster.yml lists both.',
+      });
+    known.set(name, entry);
+  }
+}
+
+/**
+ * Finds an entry and fills in its definitions, without changing anything.
+ * @throws DevclusterError for anything that would keep it from running
+ */
+async function findEntry(
+  context: OperationContext,
+  destination: Destination,
+  text: string,
+  wish: EntryWish = {},
+): Promise<PreparedEntry> {
+  const apps = await destination.marathon.apps();
+  const { cwd, signal, env } = context;
+  // In the cluster's folder, so that `down` removes it.
+  const finding = {
+    cwd,
+    signal,
+    ...(destination.cluster && { scratch: statePaths(env).cluster(destination.name).folder }),
+  };
+  const prepared = await withEntry(text, finding, (entry) =>
+    prepareEntry(entry, entryPlace(context, destination, apps), wish),
+  );
+  await checkSecrets(context, destination, [prepared.definitions]);
+  for (const note of prepared.notes) context.progress.note(note);
+  return prepared;
+}
+
+/** Deploys an entry and waits until it is healthy. A new entry that can't run is removed again. */
+async function deployEntry(
+  context: OperationContext,
+  destination: Destination,
+  { id, isNew, definitions }: PreparedEntry,
+  options: DeployOptions,
+): Promise<Deployed> {
+  const { marathon } = destination;
+  const [defined] = changesOf(marathon, definitions);
+  const deployment = { title: `add ${id}`, apps: [id], change: defined!.change };
+  try {
+    return await runDeployment(context, destination, deployment, { ...options, notesInstances: false });
+  } catch (error) {
+    if (!isNew || !(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
+    await (definitions.apps.length > 0 ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
+    const { kind, code, message, details } = error;
+    const hint = 'It was removed again. `devcluster catalog show` names the options of an entry.';
+    throw new DevclusterError(kind, code, message, { hint, details, cause: error });
+  }
+}
+
+/**
+ * Runs `work` when no other command of this user adds or removes that entry there, and says for which one it waits.
+ * `doing` names the command for others that wait.
+ */
+export async function inTurn<T>(
+  context: OperationContext,
+  destination: Destination,
+  { id, doing, timeoutSeconds }: { id: string; doing: string; timeoutSeconds: number },
+  work: () => Promise<T>,
+): Promise<T> {
+  const { locksDir } = statePaths(context.env);
+  const lock = { holder: `${doing}, pid ${process.pid}`, signal: context.signal };
+  let begun = false;
+  const begin = () => {
+    begun = true;
+    return work();
+  };
+  const within = (patienceMs: number) =>
+    withLock(locksDir, `${id} of ${destination.name}`, begin, { ...lock, patienceMs });
+  try {
+    return await within(0);
+  } catch (error) {
+    if (begun || !(error instanceof DevclusterError) || error.code !== 'LOCK_HELD') throw error;
+    context.progress.note(`${id}: waits for another command (${(error.details as { holder: string }).holder})`);
+    return within(timeoutSeconds * 1000);
+  }
+}
+
+/** Adds an entry of the catalog in its turn. @param confirm called before anything is changed */
+export async function addEntry(
+  context: OperationContext,
+  destination: Destination,
+  text: string,
+  {
+    wish,
+    confirm,
+    ...options
+  }: DeployOptions & { wish?: EntryWish; confirm?: (entry: PreparedEntry) => Promise<void> },
+): Promise<{ id: string; deployed: Deployed }> {
+  const found = await findEntry(context, destination, text, wish);
+  await confirm?.(found);
+  const { id, isNew } = found;
+  return inTurn(context, destination, { ...options, id, doing: 'devcluster catalog add' }, async () => {
+    // What it was prepared for may have been removed or added meanwhile.
+    const isThere = installedAs(await destination.marathon.apps(), id) !== undefined;
+    if (!isThere && !isNew)
+      context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
+    const entry = isThere === isNew ? await findEntry(context, destination, text, wish) : found;
+    return { id, deployed: await deployEntry(context, destination, entry, options) };
+  });
+}

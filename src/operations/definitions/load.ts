@@ -1,0 +1,166 @@
+import { dirname, resolve } from 'node:path';
+import { type Definitions, definedAgain, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import { readDefinitionFiles } from '../../apps/definitions/files.ts';
+import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
+import { refusePartsOfGroups } from '../../apps/definitions/together.ts';
+import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
+import { gitFacts } from '../../apps/source/git.ts';
+import { buildImage, contentOfImage, findDockerfile, imageName } from '../../apps/source/image.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { OperationContext } from '../context.ts';
+import type { ClusterValues } from './cluster-values.ts';
+
+/** What happens for `{{image}}`. */
+export interface ImageOptions {
+  /** `never` only names it; `missing` builds it unless this commit has one; `pull` also takes the newest base images. */
+  build: 'never' | 'missing' | 'always' | 'pull';
+  /** Its name without a tag; default: after its folder. */
+  repository?: string | undefined;
+}
+
+export interface LoadOptions {
+  paths: readonly string[];
+  /** Members of `cluster` in templates. */
+  cluster: ClusterValues;
+  /** Whether tasks can be containers. */
+  containers: boolean;
+  /** A function names the image for a file itself. */
+  image: ImageOptions | ((file: string) => string);
+  /** Whether to label apps with the commit. */
+  label?: boolean;
+  /** Accepts files without an app, and a group in several files, as released for tests and for `generate`. */
+  lenient?: boolean;
+  plainSecret?: ((name: string) => Promise<string>) | undefined;
+}
+
+/** An image that `{{image}}` stands for. */
+export interface BuiltImage {
+  name: string;
+  /** What it is built from. */
+  folder: string;
+  /** Identifies its content; '' if it isn't built yet. */
+  content: string;
+  /** Whether its content has changed although its name hasn't. */
+  isRebuilt: boolean;
+}
+
+export interface LoadedDefinitions {
+  definitions: RenderedDefinitions[];
+  images: BuiltImage[];
+  /** Fills them in again with other values; nothing is read or built twice. */
+  fillIn(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
+}
+
+/**
+ * Reads definitions, fills them in and warns of unknown fields; those that can't run there are refused before anything
+ * is built.
+ * @throws DevclusterError usage with the place of a mistake; missing / NO_CONTAINERS
+ */
+export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
+  const { image, label, lenient, plainSecret } = options;
+  const files = await readDefinitionFiles(options.paths);
+  const raw = files.map(({ path, document }) => toDefinitions(path, document));
+  if (!options.containers) refuseImages(raw);
+  if (!lenient) refuseEmpty(raw);
+  const images: BuiltImage[] = [];
+  const facts = remember(gitFacts);
+  const git = (folder: string) => facts(resolve(context.cwd, folder));
+  const sources = {
+    lazy: {
+      git: (file: string) => git(dirname(file)),
+      image: async (file: string) =>
+        typeof image === 'function' ? image(file) : imageFor(context, resolve(context.cwd, file), image, git, images),
+    },
+    source: async (folder: string) => (label ? git(folder).catch(() => undefined) : undefined),
+    now: new Date(),
+    plainSecret,
+  };
+  const fillIn = async (cluster: ClusterValues) => {
+    const filled: RenderedDefinitions[] = [];
+    // One after the other, so that images are built only once and their output is readable.
+    for (const file of files)
+      filled.push(await renderDefinitions(file, { ...sources, values: { cluster, env: context.env } }));
+    return filled;
+  };
+  const definitions = await fillIn(options.cluster);
+  if (!lenient) refusePartsOfGroups(definitions);
+  for (const sentence of [...definedAgain(definitions), ...definitions.flatMap(unknownFields)])
+    context.progress.warn(sentence);
+  return { definitions, images, fillIn };
+}
+
+/** Names the image of a definition's file; unless it is among `known`, builds it and adds it there. */
+async function imageFor(
+  context: OperationContext,
+  file: string,
+  { build, repository }: ImageOptions,
+  git: typeof gitFacts,
+  known: BuiltImage[],
+): Promise<string> {
+  const { root } = await git(dirname(file));
+  const folder = findDockerfile(file, root);
+  if (!folder)
+    throw new DevclusterError('usage', 'NO_DOCKERFILE', `${file} names {{image}}, but there is no Dockerfile`, {
+      hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
+    });
+  const name = imageName(await git(folder), repository);
+  const other = known.find((each) => each.name === name)?.folder;
+  if (other === folder) return name;
+  if (other !== undefined)
+    throw new DevclusterError('usage', 'SAME_IMAGE', `The images of ${other} and ${folder} would both be ${name}`, {
+      hint: 'Leave out --image, or deploy them one after the other with a name each.',
+    });
+  const isRebuilt = build !== 'never' && (await prepareImage(context, name, folder, build));
+  const content = contentOfImage(name, context.signal);
+  // To show the changes, no docker is needed.
+  known.push({
+    name,
+    folder,
+    isRebuilt,
+    content: (await (build === 'never' ? content.catch(() => '') : content)) ?? '',
+  });
+  return name;
+}
+
+/** Builds the image of a folder with a Dockerfile. @returns whether its name now refers to another image */
+async function prepareImage(
+  context: OperationContext,
+  name: string,
+  folder: string,
+  build: ImageOptions['build'],
+): Promise<boolean> {
+  const [step] = context.progress.steps([`image ${name}`]);
+  try {
+    const result = await buildImage(name, folder, {
+      rebuild: build !== 'missing',
+      pull: build === 'pull',
+      signal: context.signal,
+      onLine: (line) => step?.update(line),
+    });
+    step?.done(
+      { present: 'already exists', built: 'built', rebuilt: 'built again', same: 'built again, the same' }[result],
+    );
+    return result === 'rebuilt';
+  } catch (error) {
+    step?.fail();
+    throw error;
+  }
+}
+
+function refuseEmpty(definitions: readonly Definitions[]): void {
+  const empty = definitions.find(({ apps, groups }) => apps.length + groups.length === 0);
+  if (!empty) return;
+  throw new DevclusterError('usage', 'NO_DEFINITIONS', `${empty.source} defines no app`, {
+    hint: 'The smallest definition is {"id": "/my-app", "cmd": "sleep 1000"}.',
+  });
+}
+
+/** Calls a function only once for each key. */
+function remember<T>(find: (key: string) => Promise<T>): (key: string) => Promise<T> {
+  const answers = new Map<string, Promise<T>>();
+  return (key) => {
+    const answer = answers.get(key) ?? find(key);
+    answers.set(key, answer);
+    return answer;
+  };
+}

@@ -1,0 +1,19 @@
+import { allApps, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import { usedSecrets } from '../../apps/definitions/secret-references.ts';
+import type { Json } from '../../apps/definitions/template.ts';
+import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
+
+/**
+ * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text.
+ * @throws DevclusterError usage / NOT_A_DEFINITION; missing / NO_CONTAINERS
+ */
+export function fromObjects(warn: (text: string) => void, objects: unknown, containers: boolean): RenderedDefinitions {
+  const definitions = toDefinitions('definition', objects as Json);
+  for (const sentence of unknownFields(definitions)) warn(sentence);
+  if (!containers) refuseImages([definitions]);
+  const secrets = allApps(definitions).flatMap(({ id, definition }) =>
+    usedSecrets(definition).map(({ key, source }) => [source, `/secrets/${key} of ${id}`] as const),
+  );
+  return { ...definitions, secrets: new Map(secrets) };
+}

@@ -1,0 +1,158 @@
+import type { Definitions } from '../../apps/definitions/definition.ts';
+import { deployCompletely } from '../../apps/deployments/completion.ts';
+import { changesOf } from '../../apps/deployments/defined-changes.ts';
+import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
+import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { Step } from '../../support/progress.ts';
+import type { OperationContext } from '../context.ts';
+import { type Destination, evidenceAt } from '../destination.ts';
+import { whileItExists } from '../removed-cluster.ts';
+import { restorersOf, rollBack } from './rollback.ts';
+import { withStartAdvice } from './start-advice.ts';
+import { afterAcceptance, submitChange } from './submit-change.ts';
+
+/** How a deployment ended or, if nobody waited for that, only its id and version. */
+export type Deployed = DeploymentOutcome | DeploymentResult;
+
+/** A change of apps. */
+export interface Deployment {
+  /** The title of its step. */
+  title: string;
+  /** The apps and groups that must run in the end, whether or not the change affects them. */
+  apps: readonly string[];
+  change: Change;
+}
+
+export interface DeployOptions {
+  timeoutSeconds: number;
+  /** What sets the timeout, for the hint when it has passed. Default: `--timeout`. */
+  timeoutSetting?: string;
+  /** `false` returns when Marathon has accepted the change. */
+  wait?: boolean | undefined;
+  /** Cancels other deployments of the same apps. */
+  force?: boolean | undefined;
+  /** Undoes a deployment that fails or times out. */
+  rollback?: boolean | undefined;
+  /** Milliseconds for which instances without a health check must stay up. */
+  stayUpMs?: number;
+  /** Accepts apps that end. */
+  mayEnd?: boolean | undefined;
+  /** Whether to note each change of an instance, besides updating the step. */
+  notesInstances?: boolean;
+  /** Whether it is an error that another deployment replaces this one; otherwise the outcome says so. */
+  throwsIfReplaced?: boolean;
+  /** Whether the definitions are objects of a program, where hints about `{{folder}}` don't apply. */
+  isLiteral?: boolean;
+}
+
+/**
+ * Short, but long enough for programs that fail at their start because something is missing; the help of `deploy`
+ * states it.
+ */
+const defaultStayUpMs = 1000;
+
+/**
+ * Makes a change, waits until its apps run and shows the progress as one step.
+ * @throws DevclusterError deployment / DEPLOYMENT_FAILED, DEPLOYMENT_TIMEOUT or ROLLED_BACK
+ */
+export async function runDeployment(
+  context: OperationContext,
+  destination: Destination,
+  deployment: Deployment,
+  options: DeployOptions,
+): Promise<Deployed> {
+  const { marathon, own, cluster } = destination;
+  const [step] = context.progress.steps([deployment.title]);
+  const before = options.rollback ? await restorersOf(marathon) : undefined;
+  const goesOn = `'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
+  let submitted: string | undefined;
+  const submit = async (one: Change) => {
+    const result = await submitChange(one, own.isAbandoned, options.force === true);
+    if (submitted) own.end(submitted);
+    submitted = result.deploymentId;
+    own.begin(submitted);
+    // The command may have been interrupted before Marathon answered.
+    if (context.signal.aborted) own.leave(submitted);
+    context.lastWords?.add(goesOn);
+    return result;
+  };
+  let outcome: DeploymentOutcome;
+  try {
+    if (options.wait === false) {
+      const result = await submit(deployment.change);
+      step?.done('submitted');
+      return result;
+    }
+    outcome = await submitAndWait(context, destination, deployment, options, { submit, step });
+  } catch (error) {
+    if (submitted) own.leave(submitted);
+    step?.fail();
+    if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
+    const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
+    if (before) throw await rollBack(context, destination, error, before, limits);
+    throw cluster && !options.isLiteral ? await withStartAdvice(error, marathon, cluster.plan.runtime) : error;
+  } finally {
+    context.lastWords?.delete(goesOn);
+  }
+  if (submitted) own.end(submitted);
+  if (outcome.state === 'success') step?.done(`in ${outcome.seconds} s`);
+  else step?.fail(outcome.reason);
+  if (outcome.state === 'success' || !options.throwsIfReplaced) return outcome;
+  const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
+  throw new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details: outcome });
+}
+
+async function submitAndWait(
+  context: OperationContext,
+  destination: Destination,
+  { apps, change }: Deployment,
+  { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances }: DeployOptions,
+  { submit, step }: { submit: (change: Change) => Promise<DeploymentResult>; step: Step | undefined },
+): Promise<DeploymentOutcome> {
+  let ended = false;
+  const options: Parameters<typeof deployCompletely>[3] = {
+    timeoutMs: timeoutSeconds * 1000,
+    timeoutSetting,
+    signal: context.signal,
+    proof: { apps, stayUpMs, mayEnd, evidence: evidenceAt(destination) },
+    onProgress: (text) => context.progress.note(`  ${text}`),
+    onInstance: (text, summary) => {
+      if (!ended) step?.update(summary);
+      if (notesInstances) context.progress.note(`  ${text}`);
+    },
+  };
+  try {
+    return await whileItExists(context, destination.cluster, () =>
+      deployCompletely(destination.marathon, submit, change, options),
+    );
+  } finally {
+    ended = true;
+  }
+}
+
+/**
+ * Deploys definitions, one deployment after the other.
+ * @param options `verb` precedes the apps' names in the titles of the steps
+ */
+export async function deployDefinitions(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
+  { verb = '', ...options }: DeployOptions & { verb?: string },
+): Promise<Deployed[]> {
+  const deployed: Deployed[] = [];
+  const changes = definitions.flatMap((each) => changesOf(destination.marathon, each));
+  for (const [i, { apps, change }] of changes.entries())
+    try {
+      deployed.push(
+        await runDeployment(context, destination, { title: `${verb}${apps.join(', ')}`, apps, change }, options),
+      );
+    } catch (error) {
+      const left = changes.slice(i + 1).flatMap((each) => each.apps);
+      if (left.length > 0) context.progress.warn(`not deployed: ${left.join(', ')}`);
+      throw error;
+    }
+  return deployed;
+}

@@ -1,0 +1,110 @@
+import { resolve, sep } from 'node:path';
+import { imagesOf } from '../../apps/definitions/definition.ts';
+import { namesPathIn } from '../../apps/definitions/labels.ts';
+import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import type { AppChange, Difference } from '../../apps/deployments/differences.ts';
+import { planChanges, unnoticedFiles } from '../../apps/deployments/plan-changes.ts';
+import { pushImage } from '../../apps/source/image.ts';
+import type { Force } from '../../clients/marathon.ts';
+import type { OperationContext } from '../context.ts';
+import { checkDefinitions } from '../definitions/check.ts';
+import { valuesAt } from '../definitions/cluster-values.ts';
+import { type BuiltImage, type ImageOptions, loadDefinitions } from '../definitions/load.ts';
+import type { Destination } from '../destination.ts';
+import { plainSecrets } from '../secrets.ts';
+import { type Deployed, type DeployOptions, deployDefinitions } from './deploy.ts';
+
+/** What `deploy` will do, and `diff` shows. */
+export interface PlannedDeployment {
+  definitions: RenderedDefinitions[];
+  /** Values of secrets are hidden in these. */
+  changes: AppChange[];
+  images: BuiltImage[];
+}
+
+export interface PlanOptions extends Force {
+  paths: readonly string[];
+  image: ImageOptions;
+  /** The cluster whose secrets are written into the definitions; undefined: they are referred to. */
+  plainSecretsOf?: string | undefined;
+  /** Files that have changed since the last deployment: apps that may run them are replaced. */
+  saved?: readonly string[];
+}
+
+/** Loads and checks definitions, labels them with their source, and compares them with what runs. */
+export async function planDeployment(
+  context: OperationContext,
+  destination: Destination,
+  { paths, image, plainSecretsOf, saved = [], force = false }: PlanOptions,
+): Promise<PlannedDeployment> {
+  const plain = plainSecretsOf === undefined ? undefined : plainSecrets(context, plainSecretsOf);
+  const { definitions, images } = await loadDefinitions(context, {
+    paths,
+    cluster: valuesAt(destination),
+    containers: destination.cluster?.plan.runtime !== 'process',
+    image,
+    label: true,
+    plainSecret: plain?.read,
+  });
+  await checkDefinitions(context, destination, definitions, { force });
+  const rebuilt = images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
+  if (rebuilt.length > 0 && !destination.cluster)
+    context.progress.warn(
+      `agents that already have ${rebuilt.join(', ')} keep the old one, unless the app sets forcePullImage`,
+    );
+  const written = definitions.map(({ source }) => resolve(context.cwd, source));
+  const sourceFiles = saved.filter((file) => !written.includes(file));
+  const planned = await Promise.all(
+    definitions.map((each) => {
+      const { sources = '' } = each;
+      const isChanged = sourceFiles.some((file) => file.startsWith(`${sources}${sep}`));
+      return planChanges(
+        destination.marathon,
+        each,
+        (app) => imagesOf(app).some((image) => rebuilt.includes(image)) || (isChanged && namesPathIn(sources, app)),
+        new Map(images.map(({ name, content }) => [name, content])),
+      );
+    }),
+  );
+  for (const sentence of planned.flatMap(unnoticedFiles)) context.progress.note(sentence);
+  return {
+    definitions: planned.map((each) => each.definitions),
+    changes: hideValues(
+      planned.flatMap(({ changes }) => changes),
+      plain?.values ?? [],
+    ),
+    images,
+  };
+}
+
+export async function deployPlanned(
+  context: OperationContext,
+  destination: Destination,
+  { definitions, images }: PlannedDeployment,
+  options: DeployOptions,
+): Promise<Deployed[]> {
+  if (!destination.cluster) await pushImages(context, images);
+  return deployDefinitions(context, destination, definitions, { ...options, verb: 'deploy ' });
+}
+
+async function pushImages(context: OperationContext, images: readonly BuiltImage[]): Promise<void> {
+  for (const { name: image } of images) {
+    const [step] = context.progress.steps([`push ${image}`]);
+    await pushImage(image, { signal: context.signal, onLine: (line) => step?.update(line) });
+    step?.done();
+  }
+}
+
+/** Hides these values wherever they occur in the changes. */
+function hideValues(changes: readonly AppChange[], values: readonly string[]): AppChange[] {
+  const secret = values.filter((value) => value !== '');
+  if (secret.length === 0) return [...changes];
+  const hide = (value: unknown): unknown => {
+    if (typeof value === 'string') return secret.reduce((text, each) => text.replaceAll(each, '(secret)'), value);
+    if (Array.isArray(value)) return value.map(hide);
+    if (value !== null && typeof value === 'object')
+      return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, hide(member)]));
+    return value;
+  };
+  return changes.map((change) => ({ ...change, differences: hide(change.differences) as Difference[] }));
+}

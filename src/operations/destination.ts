@@ -1,0 +1,114 @@
+import { join, resolve } from 'node:path';
+import type { SecretSources } from '../apps/secrets/configured.ts';
+import { type AppTarget, isThisMachine } from '../apps/targets.ts';
+import { evidenceOf } from '../apps/troubles/ask.ts';
+import type { Evidence } from '../apps/troubles/trouble.ts';
+import type { Endpoint } from '../clients/http.ts';
+import { createMarathonClient, type MarathonClient } from '../clients/marathon.ts';
+import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
+import { clientsOf } from '../cluster/clients.ts';
+import type { OpenCluster } from '../cluster/context.ts';
+import { askLostNodes } from '../cluster/status.ts';
+import type { ClusterPlan } from '../plan/types.ts';
+import type { MarathonInfo } from '../protocols/marathon/types.ts';
+import { statePaths } from '../runtime/paths.ts';
+import { readCertificates } from '../support/certificates.ts';
+import { DevclusterError, messageOf } from '../support/errors.ts';
+import type { OperationContext } from './context.ts';
+import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
+
+/** Where a command's apps are: in the user's own cluster, or in any Marathon. */
+export interface Destination {
+  /** The name for messages. */
+  name: string;
+  url: string;
+  marathon: MarathonClient;
+  /** The Mesos that it uses, for sandboxes; undefined if Marathon doesn't report its address. */
+  mesos(): Promise<MesosClient | undefined>;
+  own: OwnDeployments;
+  /** Undefined for a target. */
+  cluster?: OpenCluster & { plan: ClusterPlan };
+  /** Where secrets are read again before they are checked; undefined: those in the store are up to date. */
+  secretSources?: (() => Promise<SecretSources>) | undefined;
+  /** Whether changes affect people besides this machine's users. */
+  remote: boolean;
+}
+
+export type ClusterDestination = Destination & Required<Pick<Destination, 'cluster'>>;
+
+/** The apps of an existing cluster. */
+export function clusterApps(
+  { env }: Pick<OperationContext, 'env'>,
+  { record, runtime }: OpenCluster,
+  secretSources?: Destination['secretSources'],
+): ClusterDestination {
+  const { name, plan } = record;
+  const { marathon, mesos } = clientsOf(plan);
+  return {
+    name,
+    url: plan.endpoints.marathon[0] ?? '',
+    marathon,
+    mesos: async () => mesos,
+    own: ownDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
+    cluster: { plan, record, runtime },
+    secretSources,
+    remote: false,
+  };
+}
+
+/** What is known about the nodes and tasks there. */
+export function evidenceAt({ mesos, cluster }: Destination): Evidence {
+  return evidenceOf(mesos, cluster?.plan, cluster && askLostNodes(cluster));
+}
+
+/** @throws DevclusterError missing / NO_MESOS */
+export async function mesosAt(destination: Destination, hint: string): Promise<MesosClient> {
+  const mesos = await destination.mesos();
+  if (mesos) return mesos;
+  throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, { hint });
+}
+
+/** How to reach a target. @throws DevclusterError for certificates that can't be read */
+export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<Endpoint> {
+  const { url, credentials, caFile } = target;
+  return {
+    urls: [url],
+    hint: `Is ${url} right, and can this machine reach it (VPN, proxy, certificate)? \`devcluster target list\` shows what is set.`,
+    credentials,
+    ca: caFile && (await certificatesIn(resolve(context.cwd, caFile))),
+  };
+}
+
+export async function openTarget(
+  context: OperationContext,
+  target: AppTarget & { name: string },
+): Promise<Destination> {
+  const { name, url } = target;
+  const endpoint = await targetEndpoint(context, target);
+  const marathon = createMarathonClient(endpoint);
+  return {
+    name,
+    url,
+    marathon,
+    mesos: async () => {
+      const mesosUrl = masterOf(await marathon.info());
+      return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
+    },
+    own: ownDeployments(join(statePaths(context.env).root, '.deployments'), true),
+    remote: !isThisMachine(url),
+  };
+}
+
+function masterOf(info: MarathonInfo): string | undefined {
+  const { mesos_leader_ui_url: url } = info.marathon_config as { mesos_leader_ui_url?: unknown };
+  return typeof url === 'string' && /^https?:\/\//.test(url) ? url.replace(/\/+$/, '') : undefined;
+}
+
+async function certificatesIn(file: string): Promise<string> {
+  return readCertificates(file).catch((error: unknown) => {
+    throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read the certificates: ${messageOf(error)}`, {
+      cause: error,
+      hint: 'Set the file again with `devcluster target add … --ca FILE`.',
+    });
+  });
+}

@@ -1,0 +1,50 @@
+import { checkThere, createTaskFinder, findTask, liveTasks } from '../apps/tasks/app-tasks.ts';
+import { readTaskLogs, type TaskLine } from '../apps/tasks/logs.ts';
+import type { MesosClient } from '../clients/mesos.ts';
+import type { LogQuery } from '../runtime/types.ts';
+import { type Destination, mesosAt } from './destination.ts';
+
+/**
+ * Whose output to read. Of an app or a group, `latest` is the running tasks or, without any, the one that ended last;
+ * `running` is only for apps and pods. A task may be named by a part of its id.
+ */
+export type TaskSelection = { task: string } | { app: string; tasks: 'running' | 'latest' | 'all' };
+
+/** What `app:ID` or `task:ID` selects; undefined for services and nodes. @param idOf makes an app's id absolute */
+export function selectionOf(
+  part: string | undefined,
+  idOf: (app: string) => string,
+  tasks: Extract<TaskSelection, { app: string }>['tasks'],
+): TaskSelection | undefined {
+  if (part?.startsWith('app:')) return { app: idOf(part.slice(4)), tasks };
+  return part?.startsWith('task:') ? { task: part.slice(5) } : undefined;
+}
+
+/** @throws DevclusterError notFound */
+export async function readOutput(
+  destination: Destination,
+  selection: TaskSelection,
+  query: LogQuery & { stderrOnly?: boolean | undefined; onUnreachable?: (error: unknown) => void },
+  onLine: (line: TaskLine) => void,
+): Promise<void> {
+  const mesos = await mesosAt(destination, 'Read the output in its web interface.');
+  const tasks = await finderOf(destination, mesos, selection);
+  await readTaskLogs(mesos, { ...query, streams: query.stderrOnly ? ['stderr'] : ['stdout', 'stderr'], tasks }, onLine);
+}
+
+async function finderOf(
+  { marathon }: Destination,
+  mesos: MesosClient,
+  selection: TaskSelection,
+): Promise<() => Promise<{ id: string }[]>> {
+  if ('task' in selection) {
+    const id = await findTask(mesos, selection.task);
+    // Fails if no agent knows the task; otherwise, it would silently be waited for.
+    await mesos.sandbox(id);
+    return async () => [{ id }];
+  }
+  const { app, tasks } = selection;
+  if (tasks !== 'running') return createTaskFinder(marathon, mesos, app, { finished: tasks === 'all' });
+  await checkThere(marathon, app);
+  return async () => (await liveTasks(marathon)).filter(({ appId }) => appId === app);
+}

@@ -1,0 +1,76 @@
+import { toDefinitions } from '../apps/definitions/definition.ts';
+import type { RenderedDefinitions } from '../apps/definitions/render.ts';
+import type { Json } from '../apps/definitions/template.ts';
+import type { ClusterConfig } from '../config/types.ts';
+import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
+import type { OperationContext } from './context.ts';
+import { checkDefinitions } from './definitions/check.ts';
+import { type ClusterValues, configuredValues, placeholderEndpoints, valuesAt } from './definitions/cluster-values.ts';
+import { loadDefinitions } from './definitions/load.ts';
+import { fromObjects } from './definitions/objects.ts';
+import { type Deployed, type DeployOptions, deployDefinitions } from './deploy/deploy.ts';
+import type { Destination } from './destination.ts';
+
+/** What a configuration deploys on its cluster. */
+export interface Project {
+  catalog: readonly string[];
+  definitionsFor(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
+}
+
+export interface ProjectOptions {
+  /** Paths of files and folders, and definitions as objects. */
+  apps: readonly (string | object)[];
+  /** Whether tasks can be containers. */
+  containers: boolean;
+  lenient?: boolean;
+}
+
+/**
+ * Reads a configuration's apps and builds their images; the cluster needn't exist yet. They get no labels: with new ones
+ * each time, an `up` without changes would start a deployment.
+ * @throws DevclusterError for mistakes in the apps, and for entries that the catalog lacks
+ */
+export async function loadProject(
+  context: OperationContext,
+  config: ClusterConfig,
+  { apps, ...options }: ProjectOptions,
+): Promise<Project> {
+  const { fillIn } = await loadDefinitions(context, {
+    ...options,
+    paths: apps.filter((app) => typeof app === 'string'),
+    cluster: { ...configuredValues(config), ...placeholderEndpoints },
+    image: { build: 'missing' },
+  });
+  const objects = apps.filter((app) => typeof app !== 'string');
+  const literal = objects.length > 0 ? [fromObjects(context.progress.warn, objects, options.containers)] : [];
+  await checkEntries(context, config.catalog);
+  return { catalog: config.catalog, definitionsFor: async (cluster) => [...(await fillIn(cluster)), ...literal] };
+}
+
+/**
+ * Checks a project against its running cluster, then adds its catalog entries, then deploys its apps.
+ * @param options `together` starts all entries at once, and then the apps of all files at once; otherwise each has the
+ *   machine for itself. `onChecked` is called before anything is changed.
+ */
+export async function deployProject(
+  context: OperationContext,
+  destination: Destination,
+  { catalog, definitionsFor }: Project,
+  { together, onChecked, ...options }: DeployOptions & { together?: boolean; onChecked?: () => Promise<void> },
+): Promise<Deployed[]> {
+  const definitions = await definitionsFor(valuesAt(destination));
+  if (definitions.length > 0) await checkDefinitions(context, destination, definitions);
+  await onChecked?.();
+  const slow = {
+    ...options,
+    timeoutSeconds: entryTimeoutSeconds,
+    timeoutSetting: '`devcluster catalog add --timeout`',
+  };
+  const add = async (entry: string) => (await addEntry(context, destination, entry, slow)).deployed;
+  const added: Deployed[] = [];
+  if (together) added.push(...(await Promise.all(catalog.map(add))));
+  else for (const entry of catalog) added.push(await add(entry));
+  const all = definitions.flatMap(({ apps, groups }) => [...apps, ...groups]);
+  const files = together ? [toDefinitions('definition', all as Json)] : definitions;
+  return [...added, ...(await deployDefinitions(context, destination, files, options))];
+}

@@ -1,0 +1,81 @@
+import { createHash } from 'node:crypto';
+import { appendFile, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { systemCode } from '../../support/errors.ts';
+import { readTextIfExists } from '../../support/files.ts';
+
+/** The folder with lists of the written files, a list for each file of tests. Uploads of artifacts leave it out. */
+const lists = '.devcluster';
+
+/** Most file systems allow 255 bytes for a name; a number may be added. */
+const longestName = 200;
+
+const listOf = (folder: string, file: string) =>
+  join(folder, lists, createHash('sha256').update(file).digest('hex').slice(0, 16));
+
+/**
+ * Creates a folder for the report about a test: `<folder>/<file>/<name>`. If there is one already, because the test was
+ * repeated or another has a similar name, it gets a number.
+ */
+export async function createReportFolder(folder: string, file: string, name: string): Promise<string> {
+  const parts = file.split(/[/\\]/).filter((part) => !['', '.', '..'].includes(part));
+  const parent = join(folder, ...parts.map(folderName));
+  await mkdir(parent, { recursive: true });
+  for (let number = 1; ; number++) {
+    const own = join(parent, number === 1 ? folderName(name) : `${folderName(name)}-${number}`);
+    try {
+      await mkdir(own);
+      return own;
+    } catch (error) {
+      if (systemCode(error) !== 'EEXIST') throw error;
+    }
+  }
+}
+
+/** Lists the files of a report, so that `removeReports` finds them. */
+export async function listReport(folder: string, file: string, written: readonly string[]): Promise<void> {
+  const list = listOf(folder, file);
+  await mkdir(dirname(list), { recursive: true });
+  await appendFile(list, written.map((path) => `${relative(folder, path)}\n`).join(''));
+}
+
+/**
+ * Removes the reports of earlier runs, and nothing that others have put there.
+ * @param file only those about the tests of this file
+ */
+export async function removeReports(folder: string, file?: string): Promise<void> {
+  const names = file === undefined ? await readdir(join(folder, lists)).catch(() => []) : [];
+  for (const list of file === undefined ? names.map((name) => join(folder, lists, name)) : [listOf(folder, file)]) {
+    const written = (await readTextIfExists(list))?.split('\n').filter(Boolean) ?? [];
+    for (const path of [...written.map((each) => join(folder, each)), list])
+      if (isBelow(folder, path)) await removeWithFolders(folder, path);
+  }
+}
+
+function isBelow(folder: string, path: string): boolean {
+  return resolve(path).startsWith(`${resolve(folder)}${sep}`);
+}
+
+/** Removes a file, and the folders between it and `folder` that are then empty. */
+async function removeWithFolders(folder: string, path: string): Promise<void> {
+  try {
+    await rm(path, { force: true });
+    for (let above = dirname(path); isBelow(folder, above); above = dirname(above)) await rmdir(above);
+  } catch {
+    // It has other files, or was removed already. What stays doesn't hinder the tests.
+  }
+}
+
+/** A name for a folder, always the same for the same text; letters of all languages stay. */
+function folderName(text: string): string {
+  const plain = text
+    .normalize('NFC')
+    .replace(/[^\p{L}\p{M}\p{N}._-]+/gu, '-')
+    .replace(/^[-.]+|-+$/g, '');
+  let name = '';
+  for (const character of plain) {
+    if (Buffer.byteLength(name + character) > longestName) break;
+    name += character;
+  }
+  return name || 'test';
+}

@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { sampleDefinitions, samplesGroup } from '../apps/definitions/samples.ts';
+import type { GroupInput, MarathonClient } from '../clients/marathon.ts';
+import type { OpenCluster } from '../cluster/context.ts';
+import type { PlannedRecord } from '../cluster/record.ts';
+import { componentsIn, servicesOf } from '../plan/services.ts';
+import type { Site } from '../plan/types.ts';
+import { packageRoot } from '../support/package-root.ts';
+import type { Deployment } from './deploy/deploy.ts';
+
+/** The package's templates. */
+export const templatesDir = join(packageRoot(), 'templates');
+
+/** The group of the sample apps, filled in for a cluster. */
+export async function samplesFor({ record: { plan, site }, runtime }: OpenCluster): Promise<GroupInput> {
+  const realAgents = plan.nodes.some((node) =>
+    servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos'),
+  );
+  const image = realAgents ? await runtime.samplesImage?.() : undefined;
+  // The cluster may have been started by a devcluster or Node.js that was moved since.
+  const orOwn = (path: string, own: string) => (plan.runtime === 'process' && !existsSync(path) ? own : path);
+  return sampleDefinitions(templatesDir, {
+    cluster: { name: plan.name, domain: plan.domain },
+    node: orOwn(site.nodeBinary, process.execPath),
+    samplesDir: orOwn(site.samplesDir, join(templatesDir, 'samples')),
+    nodes: plan.nodes.length,
+    image,
+  });
+}
+
+/**
+ * Samples that run as local processes have the paths of Node.js and of devcluster's own files. If these are gone, the
+ * samples get the present ones; whatever else was changed in them stays.
+ * @returns undefined if there is nothing to repair
+ */
+export async function repairOfSamples(
+  marathon: MarathonClient,
+  { plan, site }: PlannedRecord,
+): Promise<Deployment | undefined> {
+  if (plan.runtime !== 'process' || !componentsIn(plan).includes('marathon')) return undefined;
+  // The cluster is ready without its samples.
+  const apps = await marathon.apps().catch(() => []);
+  const broken = apps.flatMap(({ id, version, args }) => {
+    const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], site) : undefined;
+    return repaired ? [{ id, version, args: repaired }] : [];
+  });
+  if (broken.length === 0) return undefined;
+  const definitions = await Promise.all(
+    broken.map(async ({ id, version, args }) => {
+      const { version: _, versionInfo: __, ...definition } = await marathon.version(id, version);
+      return { ...definition, args };
+    }),
+  );
+  return {
+    title: 'Updating the paths of the sample apps',
+    apps: broken.map(({ id }) => id),
+    change: () => marathon.putApps(definitions, { force: true }),
+  };
+}
+
+/** @returns undefined unless these are a sample's arguments, with a file that is gone */
+function repairedArgs(args: readonly string[], { nodeBinary, samplesDir }: Site): string[] | undefined {
+  const [node = '', program = '', ...rest] = args;
+  const present = join(samplesDir, basename(program));
+  if (!dirname(program).endsWith('/templates/samples') || !existsSync(present)) return undefined;
+  const isGone = (path: string) => path.startsWith('/') && !existsSync(path);
+  if (!isGone(node) && !isGone(program)) return undefined;
+  return [isGone(node) ? nodeBinary : node, isGone(program) ? present : program, ...rest];
+}

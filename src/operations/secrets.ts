@@ -1,0 +1,128 @@
+import { isUtf8 } from 'node:buffer';
+import { allApps, type Definitions } from '../apps/definitions/definition.ts';
+import type { RenderedDefinitions } from '../apps/definitions/render.ts';
+import { secretVariables } from '../apps/definitions/secret-references.ts';
+import { type SecretSources, storeConfiguredSecrets } from '../apps/secrets/configured.ts';
+import { createSecretStore, type SecretStore, secretPath } from '../apps/secrets/store.ts';
+import type { OpenCluster } from '../cluster/context.ts';
+import { refuseOthersFolder } from '../cluster/record.ts';
+import { servicesOf } from '../plan/services.ts';
+import { statePaths } from '../runtime/paths.ts';
+import { DevclusterError } from '../support/errors.ts';
+import type { OperationContext } from './context.ts';
+import type { Destination } from './destination.ts';
+
+/**
+ * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
+ * them.
+ */
+export function secretStore({ env }: Pick<OperationContext, 'env'>, cluster: string): SecretStore {
+  const paths = statePaths(env);
+  const store = createSecretStore(paths.cluster(cluster).secretsDir);
+  return {
+    ...store,
+    async set(name, value) {
+      await refuseOthersFolder(paths);
+      await store.set(name, value);
+    },
+  };
+}
+
+/** Updates the store from the configuration. @returns the store, and the configured secrets by their paths */
+export async function storeSecrets(
+  context: OperationContext,
+  { record, runtime }: OpenCluster,
+  { sources: named, folder }: SecretSources,
+): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
+  const store = secretStore(context, record.name);
+  const sources = Object.fromEntries(Object.entries(named).map(([name, source]) => [secretPath(name), source]));
+  const { changed, problems } = await storeConfiguredSecrets(store, sources, { env: context.env, folder });
+  if (changed.length > 0) await runtime.refreshSecrets?.(record.plan, []);
+  return { sources, store, problems };
+}
+
+/**
+ * Checks that the secrets that apps refer to exist, and that those for variables are text.
+ * @throws DevclusterError missing if references can't be resolved there, usage for a secret that doesn't exist or fit
+ */
+export async function checkSecrets(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+): Promise<void> {
+  const [first] = definitions.flatMap(({ source, secrets }) =>
+    [...secrets].map(([name, at]) => ({ name, where: `${source}, at ${at}` })),
+  );
+  if (!first) return;
+  const { cluster } = destination;
+  if (!(await resolvesSecrets(destination)))
+    throw new DevclusterError(
+      'missing',
+      'NO_SECRETS_THERE',
+      `${first.where}: ${cluster ? 'the real Mesos' : destination.name} can't resolve secrets`,
+      {
+        hint: "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.",
+      },
+    );
+  // A target has its own secrets, which can't be checked from here.
+  if (!cluster) return;
+  const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
+  const { store, problems } = await storeSecrets(context, cluster, configured);
+  const missing = new Map<string, string>();
+  for (const { source, secrets } of definitions)
+    for (const [name, at] of secrets)
+      if (!missing.has(name) && !(await store.has(name)))
+        missing.set(name, `${source}, at ${at}: there is no secret '${name}'`);
+  const names = [...missing.keys()];
+  if (names.length === 0) return refuseBinaryVariables(store, definitions);
+  const commands = names.map((name) => `\`devcluster secret set ${name}\``).join(', ');
+  throw new DevclusterError('usage', 'SECRET_MISSING', [...missing.values(), ...problems].join('\n'), {
+    hint: `Set it with ${commands}, or name where it is under \`secrets\` in devcluster.yml.`,
+    details: { secrets: names },
+  });
+}
+
+/** @throws DevclusterError usage / SECRET_NOT_TEXT for a variable whose secret has other bytes than text */
+export async function refuseBinaryVariables(
+  store: Pick<SecretStore, 'read'>,
+  definitions: readonly Definitions[],
+): Promise<void> {
+  for (const each of definitions)
+    for (const { id, definition } of allApps(each))
+      for (const { variable, secret } of secretVariables(definition))
+        textOf(secret, await store.read(secret), `${each.source}: ${id} can't have it as the variable ${variable}`);
+}
+
+/** @param consequence what can't be done if it isn't text */
+function textOf(name: string, value: Buffer, consequence: string): string {
+  if (isUtf8(value) && !value.includes(0)) return value.toString('utf8');
+  throw new DevclusterError('usage', 'SECRET_NOT_TEXT', `The secret '${name}' is not text in UTF-8. ${consequence}`, {
+    hint: `Use it as a file: "container": {"type": "MESOS", "volumes": [{"containerPath": "secrets/x", "secret": "{{secret.${name}}}"}]}.`,
+  });
+}
+
+async function resolvesSecrets({ cluster, marathon }: Destination): Promise<boolean> {
+  if (cluster)
+    return cluster.plan.nodes
+      .flatMap(servicesOf)
+      .every(({ component, engine }) => component !== 'mesos-agent' || engine === 'embedded');
+  const { features } = (await marathon.info()).marathon_config as { features?: unknown };
+  return Array.isArray(features) && features.includes('secrets');
+}
+
+/** Reads values for --plain-secrets from the cluster's store, and keeps them so that they can be hidden in outputs. */
+export function plainSecrets(
+  context: OperationContext,
+  cluster: string,
+): { read: (name: string) => Promise<string>; values: string[] } {
+  const store = secretStore(context, cluster);
+  const values: string[] = [];
+  return {
+    values,
+    async read(name) {
+      const value = textOf(name, await store.read(name), "It can't be put into a definition");
+      values.push(value);
+      return value;
+    },
+  };
+}

@@ -1,0 +1,107 @@
+import { randomBytes } from 'node:crypto';
+import { accessSync, constants, existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { down } from '../../cluster/down.ts';
+import { clusterEnvironment } from '../../cluster/environment.ts';
+import type { ClusterOwner } from '../../cluster/owner.ts';
+import { endpointsByLeaders } from '../../cluster/status.ts';
+import { type UpResult, up } from '../../cluster/up.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { OperationContext, Variables } from '../context.ts';
+import { clusterApps } from '../destination.ts';
+import { configuredTimeout, storeSecretsOf } from '../up.ts';
+import { guard, ownerHere } from './reaper.ts';
+
+/** A temporary cluster that is ready. */
+export interface TemporaryCluster extends UpResult {
+  environment: Record<string, string>;
+  /** Removes it, even if its signal was aborted. */
+  remove(): Promise<void>;
+}
+
+/**
+ * Creates a cluster with its secrets, which is removed with its owner, however that ends.
+ * @param owner default: this process
+ * @throws DevclusterError; then nothing is left behind
+ */
+export async function startTemporary(
+  context: OperationContext,
+  loaded: LoadedConfig,
+  owner?: ClusterOwner,
+): Promise<TemporaryCluster> {
+  const clusters = createClusterContext(context);
+  const { name } = loaded.config;
+  // If another process owns the cluster, its reaper is responsible.
+  const release = owner ? async () => {} : guard(clusters.records.paths.root, context.env);
+  const remove = async () => {
+    const ending = createClusterContext({ ...context, signal: new AbortController().signal });
+    const record = await ending.records.read(name).catch(() => undefined);
+    // Without an owner, it is kept since a test has failed.
+    if (!record || record.owner) await down(ending, name, { keepData: false, wait: true });
+    await release();
+  };
+  let result: UpResult | undefined;
+  try {
+    result = await up(clusters, { loaded, keepFailed: false, wait: true, owner: owner ?? ownerHere() });
+    const problems = await storeSecretsOf(context, result, loaded);
+    if (problems.length > 0)
+      throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
+        hint: 'Use the path of an existing file, or set the variable.',
+      });
+    const { plan } = result.record;
+    return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
+  } catch (error) {
+    await (result?.outcome === 'created' ? remove() : release());
+    throw error;
+  }
+}
+
+/** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */
+export const deployingForTests = { stayUpMs: 250, throwsIfReplaced: true } as const;
+
+/** Deploys the catalog entries of a temporary cluster's configuration, and these apps. */
+export async function deployFirstApps(
+  context: OperationContext,
+  cluster: OpenCluster,
+  apps: readonly (string | object)[],
+): Promise<void> {
+  const { config, plan } = cluster.record;
+  if (apps.length + config.catalog.length === 0) return;
+  const { deployProject, loadProject } = await import('../project.ts');
+  const project = await loadProject(context, config, { apps, containers: plan.runtime !== 'process', lenient: true });
+  const isLiteral = apps.every((app) => typeof app !== 'string');
+  const options = { ...configuredTimeout(config), ...deployingForTests, together: true, isLiteral };
+  await deployProject(context, clusterApps(context, cluster), project, options);
+}
+
+/**
+ * The variables for a test's cluster. Where the user has no folder for its files, as with a random user id in a
+ * container, that for temporary files is used.
+ */
+export function environmentOf(
+  { stateHome }: { stateHome?: string | undefined },
+  env: Variables = process.env,
+): Variables {
+  if (stateHome !== undefined) return { ...env, XDG_STATE_HOME: stateHome };
+  if (env.XDG_STATE_HOME || canCreate(statePaths(env).root)) return env;
+  return { ...env, XDG_STATE_HOME: join(tmpdir(), `devcluster-${process.getuid?.()}`) };
+}
+
+function canCreate(folder: string): boolean {
+  if (!existsSync(folder)) return canCreate(dirname(folder));
+  try {
+    accessSync(folder, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** A unique name. */
+export function newName(kind: 'test' | 'run'): string {
+  return `${kind}-${randomBytes(5).toString('hex')}`;
+}

@@ -1,0 +1,31 @@
+import { createClusterContext } from '../../cluster/context.ts';
+import { withClusterLock } from '../../cluster/lock.ts';
+import { silentProgress } from '../../support/progress.ts';
+import { shellWord } from '../../support/shell-word.ts';
+import type { Variables } from '../context.ts';
+
+/** Whether the cluster of a failed test shall stay, so that one can look at it. */
+export function keepsFailed(env: Variables = process.env): boolean {
+  return env.DEVCLUSTER_KEEP === '1';
+}
+
+/**
+ * Takes a cluster from its owner, with which it would be removed.
+ * @returns how to open and remove it
+ */
+export async function keepCluster(name: string, env: Variables): Promise<string[]> {
+  const { signal } = new AbortController();
+  const { records } = createClusterContext({ env, progress: silentProgress, signal });
+  await withClusterLock(records.paths, name, { doing: 'a failed test', wait: true }, async () => {
+    const record = await records.read(name);
+    if (!record) return;
+    const { owner, ...rest } = record;
+    if (owner) await records.write(rest);
+  });
+  const { XDG_STATE_HOME: home } = env;
+  const place = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${shellWord(home ?? '')} `;
+  return [
+    `  it stays; open it:   ${place}npx devcluster open -c ${name}`,
+    `            remove it: ${place}npx devcluster down -c ${name}`,
+  ];
+}

@@ -1,0 +1,90 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { type ClusterOwner, ownThisProcess } from '../../cluster/owner.ts';
+import { packageRoot } from '../../support/package-root.ts';
+
+/**
+ * The variables that the clean-up needs to find the clusters and the Docker engine; it gets no others of the tests'
+ * environment.
+ */
+const passedOn = [
+  'PATH',
+  'HOME',
+  'USER',
+  'LOGNAME',
+  'TMPDIR',
+  'XDG_STATE_HOME',
+  'XDG_RUNTIME_DIR',
+  'XDG_CONFIG_HOME',
+  'DOCKER_HOST',
+  'DOCKER_CONTEXT',
+  'DOCKER_CONFIG',
+  'DOCKER_CERT_PATH',
+  'DOCKER_TLS_VERIFY',
+  'SSH_AUTH_SOCK',
+];
+
+/**
+ * Reads until the owner writes `bye`, or until its end of the pipe closes, which happens however the owner ends.
+ * Node.js is only started then: until that, the reaper is a sleeping shell that takes a megabyte.
+ */
+const script = 'while read -r word; do [ "$word" = bye ] && exit 0; done; exec "$@"';
+
+let owner: ClusterOwner | undefined;
+/** By the folder of the clusters' records. */
+const reapers = new Map<string, { child: ChildProcess; clusters: number }>();
+
+/** This process, or this worker thread, as the owner of the clusters it starts. */
+export function ownerHere(): ClusterOwner {
+  owner ??= ownThisProcess();
+  return owner;
+}
+
+/**
+ * Makes sure that this owner's clusters are removed if it ends without having removed them.
+ * @param root the folder of the clusters' records
+ * @returns a function to call when the cluster is gone; it resolves when a reaper that is no longer needed has ended
+ */
+export function guard(root: string, env: Readonly<Record<string, string | undefined>>): () => Promise<void> {
+  const existing = reapers.get(root);
+  const reaper = existing && lives(existing.child) ? existing : { child: start(env), clusters: 0 };
+  reapers.set(root, reaper);
+  reaper.clusters++;
+  let left = false;
+  return async () => {
+    if (left) return;
+    left = true;
+    reaper.clusters--;
+    if (reaper.clusters > 0) return;
+    if (reapers.get(root) === reaper) reapers.delete(root);
+    const { child } = reaper;
+    if (!lives(child)) return;
+    child.ref();
+    const ended = new Promise((resolve) => child.once('exit', resolve));
+    child.stdin?.end('bye\n');
+    await ended;
+  };
+}
+
+/** A process that couldn't be started has no pid, and never ends. */
+function lives(child: ChildProcess): boolean {
+  return child.pid !== undefined && child.exitCode === null && child.signalCode === null;
+}
+
+function start(env: Readonly<Record<string, string | undefined>>): ChildProcess {
+  const variables = passedOn.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]));
+  const prune = [process.execPath, join(packageRoot(), 'bin', 'devcluster.js'), 'prune', '--test', '--quiet'];
+  const child = spawn('/bin/sh', ['-c', script, 'devcluster-reaper', ...prune, '--owner', ownerHere().id], {
+    cwd: '/',
+    // So that Ctrl-C and signals to the owner's group don't reach it.
+    detached: true,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    env: Object.fromEntries(variables),
+  });
+  child.on('error', () => {});
+  child.stdin.on('error', () => {});
+  // The reaper must not keep the tests' process running.
+  child.unref();
+  (child.stdin as unknown as { unref?: () => void }).unref?.();
+  return child;
+}

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
+import { refuseBinaryVariables } from '../../../src/operations/secrets.ts';
+
+it.each([
+  ['an app', { id: '/a', env: { KEY: { secret: 'k' }, OTHER: 'x' } }],
+  ['a pod in a group', { id: '/g', pods: [{ id: 'a', containers: [{ environment: { KEY: { secret: 'k' } } }] }] }],
+])('%s takes a secret as a variable only if it is text', async (_, document) => {
+  const secrets = { k: { source: 'db/key' } };
+  const [member] = 'pods' in document ? document.pods! : [document];
+  Object.assign(member!, { secrets });
+  const check = (value: Buffer) => {
+    const store = { read: async (name: string) => (name === 'db/key' ? value : Buffer.of(255)) };
+    return refuseBinaryVariables(store, [toDefinitions('a.json', document)]);
+  };
+  await check(Buffer.from('grün'));
+  for (const bytes of [Buffer.from('grün', 'latin1'), Buffer.of(65, 0)])
+    await expect(check(bytes)).rejects.toMatchObject({
+      code: 'SECRET_NOT_TEXT',
+      message: expect.stringMatching(/'db\/key' is not text in UTF-8\..* as the variable KEY$/),
+      hint: expect.stringMatching(/^Use it as a file: .*\{\{secret\.db\/key\}\}/),
+    });
+});
+
+it('a secret for files may have any bytes', async () => {
+  const container = { volumes: [{ containerPath: 'key', secret: 'k' }] };
+  const definitions = toDefinitions('a.json', { id: '/a', container, secrets: { k: { source: 'k' } } });
+  await refuseBinaryVariables({ read: async () => Buffer.of(255) }, [definitions]);
+});
