@@ -1,0 +1,110 @@
+import { execFileSync } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { type DevclusterError, startCluster } from '../../src/fixture/index.ts';
+import { exitCodes } from '../../src/support/errors.ts';
+import { skippedWithout } from '../support/skipped.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+
+interface Outcome {
+  code: number;
+  /** Warnings and the error. */
+  said: string;
+  /** The variables of the app, and the cluster's ZooKeeper. */
+  seen?: { env: Record<string, string>; zookeeper: string };
+}
+
+const noGit = skippedWithout('git', 'the same definition at every entry point');
+let place: Workplace;
+
+const git = (...args: string[]) =>
+  execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
+    cwd: place.folder,
+    encoding: 'utf8',
+  });
+const settingsFor = (deployment: number) => ({ nodes: 1, timeouts: { deployment } });
+const configure = (settings: object) =>
+  writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify({ samples: false, ...settings }));
+
+beforeAll(async () => {
+  if (noGit) return;
+  place = await createWorkplace();
+  git('init', '-q');
+  git('commit', '-qm', 'first', '--allow-empty');
+  await configure(settingsFor(120));
+  await place.json('up');
+});
+afterAll(() => place?.close());
+
+const printSeen = `fetch(process.env.MARATHON_URL + '/v2/apps/' + process.argv[1]).then((answer) => answer.json())
+  .then(({ app }) => console.log(JSON.stringify({ env: app.env, zookeeper: process.env.ZK_HOSTS })))`;
+
+async function onOwnCluster(id: string, ...args: string[]): Promise<Outcome> {
+  const { code, stderr: said } = await place.run(...args);
+  if (code !== 0) return { code, said };
+  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.json<{ MARATHON_URL: string; ZK_HOSTS: string }>('env');
+  const { app } = (await (await fetch(`${MARATHON_URL}/v2/apps/${id}`)).json()) as {
+    app: { env: Record<string, string> };
+  };
+  return { code, said, seen: { env: app.env, zookeeper } };
+}
+
+const entryPoints: Record<
+  string,
+  (id: string, file: string, settings: ReturnType<typeof settingsFor>) => Promise<Outcome>
+> = {
+  deploy: (id, file) => onOwnCluster(id, 'deploy', file),
+  up: (id) => onOwnCluster(id, 'up'),
+  async run(id) {
+    const { code, stdout, stderr: said } = await place.run('run', '--', process.execPath, '-e', printSeen, id);
+    return { code, said, ...(code === 0 && { seen: JSON.parse(stdout) }) };
+  },
+  async library(id, file, settings) {
+    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+    try {
+      const cluster = await startCluster({ ...settings, apps: [file], stateHome: place.stateHome });
+      const app = await cluster.marathon.app(`/${id}`).finally(cluster.stop);
+      const seen = { env: app.env as Record<string, string>, zookeeper: cluster.endpoints.zookeeper };
+      return { code: 0, said: stderr.mock.calls.join(''), seen };
+    } catch (error) {
+      return { code: exitCodes[(error as DevclusterError).kind], said: String(error) };
+    } finally {
+      stderr.mockRestore();
+    }
+  },
+};
+
+describe.skipIf(noGit).each(Object.entries(entryPoints))('a definition in a file, by %s', (name, enter) => {
+  async function deploy(app: string, fields: object, timeout = 120): Promise<Outcome> {
+    const id = `${name}-${app}`;
+    const file = join(place.folder, `${id}.json`);
+    await writeFile(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.1, mem: 16, ...fields }, undefined, 2));
+    await configure({ ...settingsFor(timeout), apps: [file] });
+    return enter(id, file, settingsFor(timeout));
+  }
+
+  it('gets the commit and the addresses of its cluster, and a warning about a misspelt field', async () => {
+    const env = { COMMIT: '{{git.commit}}', ZK: '{{cluster.zookeeper}}' };
+    const { code, said, seen } = await deploy('values', { env, helthChecks: [] });
+    expect(code, said).toBe(0);
+    expect(seen?.env).toEqual({ COMMIT: git('rev-parse', 'HEAD').trim(), ZK: seen?.zookeeper });
+    expect(said.match(/values\.json:\d+: .*helthChecks/g)).toHaveLength(1);
+  });
+
+  it('times out after timeouts.deployment, and names what waits longer', async () => {
+    const healthChecks = [{ protocol: 'COMMAND', command: { value: 'false' }, gracePeriodSeconds: 600 }];
+    const { code, said } = await deploy('slow', { healthChecks }, 0.5);
+    expect(code).toBe(exitCodes.deployment);
+    expect(said).toContain('is not done after 0.5 s');
+    expect(said).toMatch(
+      name === 'deploy' ? /--timeout waits longer/ : /a larger `timeouts\.deployment`.* waits longer/,
+    );
+  });
+
+  it('is refused for a missing secret before it is deployed', async () => {
+    const { code, said } = await deploy('secret', { env: { PASSWORD: '{{secret.NOPE}}' } });
+    expect(code).toBe(exitCodes.usage);
+    expect(said).toContain("at /env/PASSWORD: there is no secret 'NOPE'");
+  });
+});
