@@ -1,35 +1,31 @@
 import type { Area, Fact } from './fact.ts';
 
-/** The facts as the Markdown of docs/development/marathon.md. */
+/** The facts that don't fully hold, as the Markdown of docs/development/marathon.md. */
 export function tableOf(areas: readonly Area[]): string {
   const all = areas.flatMap(({ facts }) => facts);
-  const count = (state: string) => all.filter((fact) => stateOf(fact) === state).length;
-  const sections = areas.map(
-    ({ title, facts }) =>
-      `### ${title}\n\n| Fact | Holds | Test |\n|---|---|---|\n${facts.map((fact) => `${rowOf(fact)}\n`).join('')}`,
+  const rows = areas.flatMap(({ title, facts }) =>
+    facts.flatMap((fact) => {
+      const difference = differenceOf(fact);
+      return difference === undefined ? [] : [`|${[title, fact.fact, difference].map(cell).join('|')}|`];
+    }),
   );
   return [
     '',
-    '## The API, fact by fact',
+    '## Where the contract differs',
     '',
-    `Of ${all.length} facts about the original, ${count('yes')} hold here too, ${count('partly')} partly and ${count('no')} not.`,
-    'Tests marked *contract* are in `test/conformance/marathon/contract/` and have the fact as their title; the other files',
-    'are below `test/`.',
+    `\`test/conformance/marathon/contract/\` lists ${all.length} facts about the upstream Marathon, with their tests. All hold`,
+    'here, except these:',
     '',
-    ...sections,
+    '|Area|Upstream|Holds here|',
+    '|---|---|---|',
+    ...rows,
+    '',
   ].join('\n');
 }
 
-function stateOf(fact: Fact): 'yes' | 'partly' | 'no' {
-  if ('missing' in fact) return 'no';
-  return fact.partly === undefined ? 'yes' : 'partly';
-}
-
-function rowOf(fact: Fact): string {
-  const why = 'missing' in fact ? fact.missing : fact.partly;
-  const state = why === undefined ? stateOf(fact) : `${stateOf(fact)}: ${why}`;
-  const shownBy = 'missing' in fact ? '' : 'file' in fact ? `\`${fact.file}\`: ${fact.title}` : 'contract';
-  return `| ${[fact.fact, state, shownBy].map(cell).join(' | ')} |`;
+function differenceOf(fact: Fact): string | undefined {
+  if ('missing' in fact) return `no: ${fact.missing}`;
+  return fact.partly === undefined ? undefined : `partly: ${fact.partly}`;
 }
 
 function cell(text: string): string {
