@@ -2,7 +2,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { AxeResults } from 'axe-core';
+import type Axe from 'axe-core';
 import type { Page } from 'playwright-core';
 
 const artifacts =
@@ -21,11 +21,16 @@ const axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.
 /** What keeps people from using the page as it is now, by the rules of WCAG 2.2 AA: a line each. */
 export async function barriers(page: Page): Promise<string[]> {
   // By the debugger's way, since the page's policy lets no script in.
-  await page.evaluate(axe);
-  const { violations } = await page.evaluate(() =>
-    (globalThis as unknown as { axe: { run(): Promise<AxeResults> } }).axe.run(),
-  );
-  return violations.flatMap(({ id, help, nodes }) => nodes.map(({ target }) => `${id}: ${help} (${target.join(' ')})`));
+  if (!(await page.evaluate("'axe' in globalThis"))) await page.evaluate(axe);
+  // Describing the elements that pass, and sending that from the page, would take longer than checking them.
+  return page.evaluate(async () => {
+    const { violations } = await (globalThis as unknown as { axe: typeof Axe }).axe.run({
+      resultTypes: ['violations'],
+    });
+    return violations.flatMap(({ id, help, nodes }) =>
+      nodes.map(({ target }) => `${id}: ${help} (${target.join(' ')})`),
+    );
+  });
 }
 
 /** Replaces the text of the definition's editor. */

@@ -61,7 +61,7 @@ describe.skipIf(
     await deploy(crashing);
     const watched: Page[] = [];
     for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash']) {
-      const page = await newPage();
+      const page = await newPage({ reducedMotion: 'no-preference' });
       await page.goto(`${url}/${hash}`);
       await page.getByText('Error: no database').first().waitFor();
       watched.push(page);
@@ -95,7 +95,8 @@ describe.skipIf(
   });
 
   async function newPage(options = {}): Promise<Page> {
-    const page = await browser.newPage({ viewport: { width: 1100, height: 800 }, ...options });
+    // Without a graphics card, an animation keeps a core busy.
+    const page = await browser.newPage({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce', ...options });
     page.setDefaultTimeout(patienceMs);
     open.push(page);
     return page;
