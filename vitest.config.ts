@@ -2,21 +2,22 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const cores = availableParallelism();
-
 // With this variable, Node.js parses all trusted certificates at each start, which takes longer than most commands. No
 // test contacts a server outside of this machine.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-/** Files in these folders take longest; at the end they would run alone, while cores are idle. */
-const longestFirst = ['meet', 'browser', 'smoke', 'conformance'];
+/**
+ * The order of folders and files. Those of `main` stay together, since a worker only keeps its modules if the next file
+ * is of the same project. Otherwise long files come first: at the end they would run alone, while cores are idle.
+ */
+const order = [
+  ...['smoke/', 'conformance/', 'fuzz/', 'unit/'],
+  ...['meet/', 'browser/', 'docker/', 'integration/real-zookeeper.', 'integration/'],
+];
 
-class LongestFirst extends BaseSequencer {
+class InOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rankOf = ({ moduleId }: TestSpecification) => {
-      const rank = longestFirst.findIndex((folder) => moduleId.includes(`/test/${folder}/`));
-      return rank < 0 ? longestFirst.length : rank;
-    };
+    const rankOf = ({ moduleId }: TestSpecification) => order.findIndex((path) => moduleId.includes(`/test/${path}`));
     return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
   }
 }
@@ -25,11 +26,11 @@ class LongestFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     // Most tests wait for servers and timers for most of their time. Vitest alone would give two cores one worker.
-    maxWorkers: 2 * cores,
+    maxWorkers: 2 * availableParallelism(),
     // These end a wait that is in vain, also on a busy machine. What is too slow, the benches tell.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: InOrder },
     expect: { poll: { timeout: 30_000 } },
     tags: [{ name: 'slow', description: "Takes many seconds, or needs another project's server" }],
     projects: [
@@ -44,16 +45,14 @@ export default defineConfig({
         },
       },
       { extends: true, test: { name: 'browser', include: ['test/browser/**/*.test.ts'] } },
-      // The machine's cores are their limit, but for what they wait.
+      // These are isolated: the sources remember the keys of servers by addresses, which later clusters use again.
       ...['integration', 'docker', 'meet'].map((name) => ({
         extends: true as const,
         test: {
           name,
           include: [`test/${name}/**/*.test.ts`],
-          maxWorkers: cores + 1,
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          sequence: { groupOrder: 1 },
         },
       })),
     ],
