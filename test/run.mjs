@@ -23,7 +23,8 @@ const { values, positionals: filters } = parseArgs({
   },
 });
 const earlier = values.after === undefined ? [] : JSON.parse(readFileSync(values.after, 'utf8'));
-const build = 'node scripts/build.mjs && npm run --silent types';
+// With the code caches of an installed package, each of the many clusters starts with less work.
+const build = `node scripts/build.mjs ${values.all ? '--rehearse' : ''} && npm run --silent types`;
 if (!values.built && !(await runSteps({ build }))) process.exit(1);
 // Beside the tests, which leave the cores idle while they wait for servers and timers.
 const checked = values.built || runSteps(checks);
