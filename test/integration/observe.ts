@@ -27,6 +27,7 @@ type Ask = <T>(command: keyof typeof commands) => Promise<T>;
 const commands = {
   status: () => import('../../src/cli/commands/status.ts'),
   apps: () => import('../../src/cli/commands/apps.ts'),
+  env: () => import('../../src/cli/commands/env.ts'),
 };
 
 /** What tests look at while a cluster changes. Each question starts a command. */
@@ -72,6 +73,7 @@ function observeWith(ask: Ask) {
   return {
     status,
     apps,
+    variables: () => ask<Record<string, string>>('env'),
     /** Pids of the node hosts. */
     async hosts(): Promise<number[]> {
       const services = (await status()).nodes.flatMap((node) => node.services);

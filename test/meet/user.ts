@@ -1,7 +1,7 @@
 import type { Component } from '../../src/protocols/components.ts';
 import { sleep } from '../../src/support/retry.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
-import type { Status } from '../integration/observe.ts';
+import { observe, observeInProcess, type Status } from '../integration/observe.ts';
 import { createLaptop, type Laptop } from './laptop.ts';
 
 /** Commands whose usual time limit is too short for a machine with ten times too much to do. */
@@ -10,8 +10,9 @@ const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 're
 /** Ends a wait that is in vain. What takes too long for people, runs by hand tell. */
 const limitMs = 150_000;
 
-const printResponse = `fetch(process.argv[2], { method: process.argv[1], signal: AbortSignal.timeout(10_000) })
-  .then((response) => response.text()).then(console.log)`;
+/** Without `fetch`, whose first use takes five times as long as starting Node.js. */
+const printResponse = `const options = { method: process.argv[1], signal: AbortSignal.timeout(10_000) };
+  http.request(process.argv[2], options, (response) => response.pipe(process.stdout)).end()`;
 
 /** Where the nodes run: a runtime on this machine, or processes in namespaces of their own. */
 export type Machine = 'process' | 'docker' | 'laptop';
@@ -48,6 +49,7 @@ export async function createUser(machine: Machine): Promise<User> {
   };
   const place = await createWorkplace({ env, prefix: laptop?.prefix ?? [] });
   const status = () => place.json<Status>('status');
+  const { variables } = laptop ? observe(place) : observeInProcess(place);
   const user: User = {
     place,
     laptop,
@@ -71,7 +73,7 @@ export async function createUser(machine: Machine): Promise<User> {
       return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
     },
     async asks<T>(variable: string, path: string) {
-      const services = await place.json<Record<string, string>>('env');
+      const services = await variables();
       return JSON.parse(await user.request('GET', `${services[variable]}${path}`)) as T;
     },
     async nodeThatLeads(component) {
