@@ -7,12 +7,15 @@ import { retry } from '../../src/support/retry.ts';
 import { findProgram } from './find-program.mjs';
 import { skipped } from './skipped.ts';
 
+const systemJars = '/usr/share/java';
+
 /** Where Debian's packages and ZOOKEEPER_HOME keep the jars. */
 function classPath(): string | undefined {
-  const folders = [process.env.ZOOKEEPER_HOME && join(process.env.ZOOKEEPER_HOME, 'lib'), '/usr/share/java'];
+  const folders = [process.env.ZOOKEEPER_HOME && join(process.env.ZOOKEEPER_HOME, 'lib'), systemJars];
   for (const folder of folders)
     if (folder && existsSync(folder) && readdirSync(folder).some((name) => /^zookeeper-3.*\.jar$/.test(name)))
-      return join(folder, '*');
+      // Debian's jar names those that it needs; opening the hundreds of others would take a third of each start.
+      return join(folder, folder === systemJars ? 'zookeeper.jar' : '*');
   return undefined;
 }
 

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readlinkSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /** A file, folder or link of an image. Paths begin without a slash, as in a tar archive. */
@@ -83,7 +83,14 @@ function libraries(path: string): Entry[] {
 }
 
 function isElf(path: string): boolean {
-  return readFileSync(path).subarray(0, 4).equals(Buffer.from('\x7fELF', 'latin1'));
+  const magic = Buffer.alloc(4);
+  const file = openSync(path, 'r');
+  try {
+    readSync(file, magic);
+  } finally {
+    closeSync(file);
+  }
+  return magic.toString('latin1') === '\x7fELF';
 }
 
 function within(path: string): string {
