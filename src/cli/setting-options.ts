@@ -1,4 +1,4 @@
-import { type Setting, type SettingPath, settingRows, type settings } from '../config/settings.ts';
+import { type FlagCommand, type Setting, type SettingPath, settingRows, type settings } from '../config/settings.ts';
 import type { OptionSpec, OptionValue } from './spec.ts';
 
 /** How the command line gives the values of each kind of setting; default: as text. */
@@ -25,7 +25,7 @@ type OptionOf<Row, Command> = Row extends {
  * The options with which a command overrides settings.
  * @param summaries for those that mean something else in this command
  */
-export function settingOptions<const Command extends string>(
+export function settingOptions<const Command extends FlagCommand>(
   command: Command,
   summaries: Partial<Record<SettingPath, string>> = {},
 ): OptionOf<(typeof settings)[SettingPath], Command>[] {
@@ -41,7 +41,7 @@ export function settingOptions<const Command extends string>(
 }
 
 /** The values that those options were given, by the paths of their settings. */
-export function settingValues(command: string, options: object): Partial<Record<SettingPath, string>> {
+export function settingValues(command: FlagCommand, options: object): Partial<Record<SettingPath, string>> {
   const values = settingRows.flatMap(([path, { flag }]) => {
     if (!flag?.commands.includes(command)) return [];
     const [, negated, name = ''] = /--(no-)?([\w-]+)/.exec(flag.flags) ?? [];

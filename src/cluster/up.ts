@@ -83,7 +83,7 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
     if (!living) await records.write(record);
     try {
       context.signal.throwIfAborted();
-      return { ...(await bringUp(context, record, living, begun, options)), existing };
+      return { ...(await planAndStart(context, record, living, begun, options)), existing };
     } catch (error) {
       if (existing !== 'cluster' && !options.keepFailed) await rollBack(context, record, existing);
       else if (record.phase === 'creating')
@@ -126,7 +126,7 @@ async function startRecord(
   };
 }
 
-async function bringUp(
+async function planAndStart(
   context: ClusterContext,
   begunAs: ClusterRecord,
   known: ClusterRecord | undefined,

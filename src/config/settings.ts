@@ -3,14 +3,20 @@ import { components } from '../protocols/components.ts';
 import { clusterNamePattern, clusterNameRule, registryPattern, registryRule } from './names.ts';
 import { imageSetNames, type RawConfig } from './types.ts';
 
-/** What values a setting has. */
-export type Kind =
+/** Kinds of values that can be given as one text, by a flag or a variable. `rule` completes "must be …". */
+type SimpleKind =
   | { kind: 'choice' | 'choices'; choices: readonly string[] }
-  /** @property rule completes "must be …" */
-  | { kind: 'text' | 'texts'; pattern?: RegExp; rule?: string }
-  | { kind: 'boolean' | 'seconds' | 'megabytes' | 'count' | 'address' | 'addresses' | 'subnet' | 'nodes' }
-  /** Its schema is in schema.ts, and it has neither a flag nor a variable. */
-  | { kind: 'structure' };
+  | { kind: 'text'; pattern?: RegExp; rule?: string }
+  | { kind: 'boolean' | 'seconds' | 'megabytes' | 'count' | 'nodes' };
+
+/** Kinds that only a file can have. The schema of a `structure` is in schema.ts. */
+type FileKind =
+  | { kind: 'texts'; pattern?: RegExp; rule?: string }
+  | { kind: 'address' | 'addresses' | 'subnet' | 'structure' };
+
+export type Kind = SimpleKind | FileKind;
+
+export type FlagCommand = 'up' | 'run' | 'init' | 'start' | 'restart' | 'images';
 
 /** An option of the command line that overrides a setting. */
 interface Flag {
@@ -18,15 +24,16 @@ interface Flag {
   flags: string;
   summary: string;
   /** The commands that have it. */
-  commands: readonly string[];
+  commands: readonly FlagCommand[];
 }
 
-export type Setting<Value = unknown> = Kind & {
+export type Setting<Value = unknown> = (
+  | (SimpleKind & { flag?: Flag; variable?: `DEVCLUSTER_${string}` })
+  | (FileKind & { flag?: never; variable?: never })
+) & {
   /** Editors show it. */
   description: string;
   default?: Value;
-  flag?: Flag;
-  variable?: `DEVCLUSTER_${string}`;
   /** A value from a flag or a variable holds for later `up`s of the cluster, until something sets another. */
   isKept?: true;
 };
