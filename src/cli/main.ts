@@ -12,7 +12,8 @@ import { createStyle, textFor, wantsColor } from './terminal/style.ts';
 
 /** Runs one command line and ends the process with its exit code. All errors are caught here. */
 export async function main(argv: readonly string[]): Promise<never> {
-  leaveQuietlyWhenNobodyReads();
+  let isFollowing = false;
+  handleClosedPipes(() => isFollowing);
   const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   let json = own.includes('--json');
   let verbose = false;
@@ -62,7 +63,12 @@ export async function main(argv: readonly string[]): Promise<never> {
       env: process.env,
       cwd: process.cwd(),
     };
-    exitCode = (await module.run(context)) ?? exitCodes.ok;
+    isFollowing = options.follow === true || options.watch === true || command.name === 'events';
+    try {
+      exitCode = (await module.run(context)) ?? exitCodes.ok;
+    } finally {
+      isFollowing = false;
+    }
     await progress.close();
   } catch (thrown) {
     await progress?.close();
@@ -109,11 +115,14 @@ function write(stream: NodeJS.WriteStream, text: string): Promise<void> {
   });
 }
 
-/** In `devcluster logs | head`, it isn't an error that the reader has gone. */
-function leaveQuietlyWhenNobodyReads(): void {
+/**
+ * A command that prints until Ctrl-C ends quietly when its reader has gone, as in `devcluster logs -f | head`. Any other
+ * finishes its work without output, so that its exit code is true.
+ */
+function handleClosedPipes(isFollowing: () => boolean): void {
   process.stdout.on('error', (error) => {
-    if (systemCode(error) === 'EPIPE') process.exit(exitCodes.ok);
-    throw error;
+    if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
+    if (isFollowing()) process.exit(exitCodes.ok);
   });
   process.stderr.on('error', () => {});
 }
