@@ -76,8 +76,10 @@ export async function checkSecrets(
   const names = [...missing.keys()];
   if (names.length === 0) return refuseBinaryVariables(store, definitions);
   const commands = names.map((name) => `\`devcluster secret set ${name}\``).join(', ');
+  // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
+  const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
   throw new DevclusterError('usage', 'SECRET_MISSING', [...missing.values(), ...problems].join('\n'), {
-    hint: `Set it with ${commands}, or name where it is under \`secrets\` in devcluster.yml.`,
+    hint: `${advice} where it is under \`secrets\` in devcluster.yml.`,
     details: { secrets: names },
   });
 }

@@ -60,7 +60,7 @@ export async function refuseMistakes(
   const mistakes = single.length > 0 ? onePerPlace(single) : mistakesTogether(definitions, surroundings);
   if (mistakes.length === 0) return;
   const lines = mistakes.map(
-    ({ file, line, path, errors }) => `  ${[file, line].join(':')}: ${path}: ${errors.join('; ')}`,
+    ({ file, line, path, errors }) => `  ${[file, line].filter(Boolean).join(':')}: ${path}: ${errors.join('; ')}`,
   );
   throw new DevclusterError('usage', 'MARATHON_INVALID', ['Marathon refuses this definition:', ...lines].join('\n'), {
     hint: adviceOn(lines.join('\n'), ''),

@@ -57,7 +57,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   return {
     ...labelled,
     sources: from,
-    secrets: names,
+    secrets: new Map([...names].map(([name, at]) => [String(renderStrings(name, values, path, known)), at])),
     isUnversioned: !git,
     ...(file.placeOf ? { placeOf: file.placeOf } : {}),
   };

@@ -28,14 +28,16 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
   const names = new Map<string, string>();
   const note = (name: string, place: string) => {
     if (!names.has(name)) names.set(name, place);
-    return name;
   };
 
   const inApp = (app: JsonObject, place: string): JsonObject => {
     const used = new Set<string>();
     const take = (value: Json | undefined, at: string): string | undefined => {
       const name = typeof value === 'string' ? nameIn(value) : undefined;
-      if (name !== undefined) used.add(note(name, at));
+      if (name === undefined) return undefined;
+      used.add(name);
+      // The app's own `secrets` may name another source for it.
+      if (!isObject(app.secrets) || !Object.hasOwn(app.secrets, name)) note(name, at);
       return name;
     };
     /** Converts a part that can refer to secrets: the app itself, its container, a pod, or one of its containers. */

@@ -9,7 +9,9 @@ import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
  * @throws DevclusterError usage / NOT_A_DEFINITION; missing / NO_CONTAINERS
  */
 export function fromObjects(warn: (text: string) => void, objects: unknown, containers: boolean): RenderedDefinitions {
-  const definitions = toDefinitions('definition', objects as Json);
+  // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
+  const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
+  const definitions = toDefinitions('definition', document);
   for (const sentence of unknownFields(definitions)) warn(sentence);
   if (!containers) refuseImages([definitions]);
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>

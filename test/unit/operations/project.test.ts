@@ -1,0 +1,71 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { applyDefaults } from '../../../src/config/defaults.ts';
+import type { OperationContext } from '../../../src/operations/context.ts';
+import { checkDefinitions } from '../../../src/operations/definitions/check.ts';
+import type { Destination } from '../../../src/operations/destination.ts';
+import { loadProject } from '../../../src/operations/project.ts';
+import { secretStore } from '../../../src/operations/secrets.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
+
+let context: OperationContext;
+
+beforeEach(async () => {
+  const cwd = await mkdtemp(join(tmpdir(), 'project-'));
+  const env = { XDG_STATE_HOME: cwd, STAGE: 'dev' };
+  context = { cwd, env, progress: silentProgress, signal: new AbortController().signal };
+  await secretStore(context, 'test').set('dev/pw', 'value');
+});
+afterEach(() => rm(context.cwd, { recursive: true }));
+
+const temporaryCluster = {
+  marathon: {
+    info: async () => ({ version: '1.11.30', marathon_config: { features: ['secrets'] } }),
+    apps: async () => [],
+    pods: async () => [],
+    group: async () => ({}),
+  },
+  cluster: { record: { name: 'test' }, plan: { runtime: 'process', nodes: [] } },
+} as unknown as Destination;
+
+const app = { id: '/a', cmd: 'sleep 1000' };
+
+async function check(definition: object | string, destination = temporaryCluster): Promise<void> {
+  const project = await loadProject(context, applyDefaults({}, 'test'), { apps: [definition], containers: false });
+  await checkDefinitions(context, destination, await project.definitionsFor({}));
+}
+
+async function fileWith(fields: object): Promise<string> {
+  const file = join(context.cwd, 'app.json');
+  await writeFile(file, JSON.stringify({ ...app, ...fields }));
+  return file;
+}
+
+it('accepts objects with undefined members, and with values that JSON turns into text', async () => {
+  await check({ ...app, env: { UNSET: undefined, URL: new URL('http://localhost/') }, labels: { at: new Date() } });
+});
+
+it('names no line for a mistake in an object', async () => {
+  await expect(check({ ...app, cpus: -1 })).rejects.toThrow('\n  definition: /cpus: ');
+});
+
+it.each([
+  ['has a placeholder', { env: { PW: { secret: 'pw' } }, secrets: { pw: { source: '{{env.STAGE}}/pw' } } }],
+  ['differs from its name in {{secret.…}}', { env: { PW: '{{secret.pw}}' }, secrets: { pw: { source: 'dev/pw' } } }],
+])('finds a secret whose source %s', async (_, fields) => {
+  await check(await fileWith(fields));
+});
+
+it("suggests `secret set` only for the user's own cluster", async () => {
+  const file = await fileWith({ env: { PW: '{{secret.other}}' } });
+  await expect(check(file)).rejects.toMatchObject({
+    code: 'SECRET_MISSING',
+    hint: 'Name where it is under `secrets` in devcluster.yml.',
+  });
+  const own = { ...temporaryCluster, secretSources: async () => ({ sources: {}, folder: context.cwd }) };
+  await expect(check(file, own)).rejects.toMatchObject({
+    hint: expect.stringMatching(/^Set it with `devcluster secret set other`, or name where/),
+  });
+});
