@@ -29,7 +29,8 @@ export async function bringUp(
   const projects = config.apps.length + config.catalog.length > 0 ? await import('./project.ts') : undefined;
   const project = await projects?.loadProject(context, config, {
     apps: config.apps,
-    containers: chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process',
+    containers:
+      config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process',
   });
   const result = await up(clusters, options);
   try {
