@@ -64,7 +64,7 @@ export async function deployProject(
   const slow = {
     ...options,
     timeoutSeconds: entryTimeoutSeconds,
-    timeoutSetting: '`devcluster catalog add --timeout`',
+    timeoutSetting: 'only `devcluster catalog add --timeout`, on a cluster of your own,',
   };
   const add = async (entry: string) => (await addEntry(context, destination, entry, slow)).deployed;
   const added: Deployed[] = [];

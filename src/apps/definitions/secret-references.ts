@@ -37,7 +37,8 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
       if (name === undefined) return undefined;
       used.add(name);
       // The app's own `secrets` may name another source for it.
-      if (!isObject(app.secrets) || !Object.hasOwn(app.secrets, name)) note(name, at);
+      const isOwn = isObject(app.secrets) && Object.hasOwn(app.secrets, name);
+      if (!isOwn && !isSuspended(app)) note(name, at);
       return name;
     };
     /** Converts a part that can refer to secrets: the app itself, its container, a pod, or one of its containers. */
@@ -84,12 +85,15 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
   return { document: changed, names };
 }
 
+/** An app without instances needs no secrets yet. */
+const isSuspended = ({ instances }: Readonly<Record<string, unknown>>) => instances === 0;
+
 /** The entries of an app's or a pod's `secrets` that its variables or volumes refer to. */
 export function usedSecrets({
   secrets,
   ...rest
 }: Readonly<Record<string, unknown>>): { key: string; source: string }[] {
-  if (!isObject(secrets as Json)) return [];
+  if (!isObject(secrets as Json) || isSuspended(rest)) return [];
   const text = JSON.stringify(rest);
   return Object.entries(secrets as JsonObject).flatMap(([key, entry]) =>
     isObject(entry) && typeof entry.source === 'string' && text.includes(`"secret":${JSON.stringify(key)}`)
@@ -100,6 +104,7 @@ export function usedSecrets({
 
 /** The secrets that an app or a pod gets as variables. */
 export function secretVariables(definition: Readonly<Record<string, unknown>>): { variable: string; secret: string }[] {
+  if (isSuspended(definition)) return [];
   const { secrets, containers } = definition as JsonObject;
   const parts = [
     definition as JsonObject,

@@ -58,6 +58,11 @@ it.each([
   await check(await fileWith(fields));
 });
 
+it('needs no secrets for an app without instances', async () => {
+  await check(await fileWith({ instances: 0, env: { PW: '{{secret.other}}' } }));
+  await check({ ...app, instances: 0, env: { PW: { secret: 'pw' } }, secrets: { pw: { source: 'other' } } });
+});
+
 it("suggests `secret set` only for the user's own cluster", async () => {
   const file = await fileWith({ env: { PW: '{{secret.other}}' } });
   await expect(check(file)).rejects.toMatchObject({
