@@ -1,31 +1,24 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { canonical } from '../../protocols/marathon/definition/path-id.ts';
-import type { GitFacts } from '../source/git.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import type { GitFacts } from '../source/git-facts.ts';
+import { namesPathIn } from '../source/named-paths.ts';
 import { type Definitions, imagesOf } from './definition.ts';
 
-/** Labels that say which source an app was deployed from. */
-export const sourceLabels = {
-  /** The last commit that changed the source, with `-dirty.<content hash>` if the source differed from it. */
-  commit: 'devcluster.commit',
-  branch: 'devcluster.branch',
-  /** When it was deployed, ISO 8601. */
-  time: 'devcluster.time',
-  /** Identifies the content of the image that was built for it. */
-  image: 'devcluster.image',
-} as const;
-
 /** Adds the labels to every app and pod; labels in the definition take precedence. */
-export function labelSource(definitions: Definitions, git: GitFacts, now: Date): Definitions {
+export function labelSource(definitions: Definitions, folder: string, git: GitFacts, now: Date): Definitions {
   const labels = {
     [sourceLabels.commit]: git.version,
     [sourceLabels.branch]: git.branch,
     [sourceLabels.time]: now.toISOString(),
   };
-  return mapApps(definitions, (app) =>
+  return mapApps(definitions, (app) => {
     // Something else than a map is a mistake, which would vanish.
-    isObject(app.labels ?? {}) ? { ...app, labels: { ...labels, ...(app.labels as object | undefined) } } : app,
-  );
+    if (!isObject(app.labels ?? {})) return app;
+    const place = namesPathIn(folder, app) && { [sourceLabels.folder]: folder };
+    return { ...app, labels: { ...labels, ...place, ...(app.labels as object | undefined) } };
+  });
 }
 
 /**
@@ -38,24 +31,6 @@ export function labelImage(app: AppInput, built: ReadonlyMap<string, string>): A
     .find(Boolean);
   if (!content) return app;
   return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.image]: content } };
-}
-
-/** Whether a definition names the folder or a path in it, so that its tasks may run files from there. */
-export function namesPathIn(folder: string, definition: unknown): boolean {
-  return pathsIn(folder).test(JSON.stringify(definition));
-}
-
-/** A definition as text, with the folder's name removed from the beginning of paths. */
-export function withoutPathsIn(folder: string, definition: unknown): string {
-  return JSON.stringify(definition).replace(pathsIn(folder), '');
-}
-
-/** Matches a folder's name, but not a longer name that begins with it: `/x/web` isn't in `/x/web-old`. */
-function pathsIn(folder: string): RegExp {
-  const name = JSON.stringify(folder)
-    .slice(1, -1)
-    .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-  return new RegExp(folder.endsWith('/') ? name : `${name}(?![\\p{L}\\p{N}_.-])`, 'gu');
 }
 
 /** The app with the source labels of another one. */

@@ -1,10 +1,11 @@
 import { dirname, resolve } from 'node:path';
 import { valueAt } from '../../support/value-at.ts';
-import type { GitFacts } from '../source/git.ts';
+import type { GitFacts } from '../source/git-facts.ts';
+import { namesPathIn, withoutPathsIn } from '../source/named-paths.ts';
 import { type Definitions, toDefinitions } from './definition.ts';
 import type { DefinitionFile } from './files.ts';
 import { fitTypes } from './fit-types.ts';
-import { labelSource, namesPathIn, withoutPathsIn } from './labels.ts';
+import { labelSource } from './labels.ts';
 import { quoteFolder } from './quote-folder.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
 import { escapeGo, type Json, renderStrings, wordsOf } from './template.ts';
@@ -53,7 +54,7 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   const known = ['folder', ...Object.keys(sources.values), ...lazy, 'secret'];
   const rendered = toDefinitions(path, withRightTypes(document, renderStrings(document, values, path, known)));
   const { folder: from, git } = await sourceOf(rendered, folder, sources);
-  const labelled = git ? labelSource(rendered, git, sources.now) : rendered;
+  const labelled = git ? labelSource(rendered, from, git, sources.now) : rendered;
   return {
     ...labelled,
     sources: from,

@@ -1,9 +1,9 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { imagesOf } from '../definitions/definition.ts';
-import { sourceLabels } from '../definitions/labels.ts';
 import { findPod, readApp } from '../find-pod.ts';
 import { compareApp, type Difference } from './differences.ts';
 
@@ -54,6 +54,7 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
   const versions = await sortedVersions(marathon, id);
   if (to !== undefined && versions.includes(to)) return to;
   const earlier = versions.filter((version) => version < current.version);
+  let withChanges: string | undefined;
   for (const version of to === undefined ? earlier : versions) {
     const app = await marathon.version(id, version);
     if (to === undefined) {
@@ -62,8 +63,13 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
         compareApp(app as AppInfo, { ...current }).change !== 'none'
       )
         return version;
-    } else if (to.length >= 4 && sourceOf(app).commit?.startsWith(to)) return version;
+    } else if (to.length >= 4 && sourceOf(app).commit?.startsWith(to)) {
+      // A commit means its own files, rather than uncommitted changes on top of it.
+      if (!sourceOf(app).commit?.includes('-dirty') || to.includes('-dirty')) return version;
+      withChanges ??= version;
+    }
   }
+  if (withChanges !== undefined) return withChanges;
   if (to === undefined)
     throw new DevclusterError(
       'notFound',

@@ -1,10 +1,12 @@
 import type { AppInput, GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { canonical, parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
 import { ifFound } from '../../support/errors.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
-import { labelImage, mapApps, namesPathIn, sourceLabels, withSourceOf } from '../definitions/labels.ts';
+import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
+import { namesPathIn } from '../source/named-paths.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
 
 /** Definitions, and what deploying them changes. */

@@ -4,28 +4,7 @@ import { lstat, readFile, readlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/program-path.ts';
-
-/** Facts about the deployed source, for templates and labels. */
-export interface GitFacts {
-  /** The full hash of HEAD. */
-  commit: string;
-  short: string;
-  /** `HEAD` if no branch is checked out. */
-  branch: string;
-  /** Whether the folder has uncommitted changes. */
-  dirty: boolean;
-  /**
-   * Identifies the folder's content: the last commit that changed it, with `-dirty.<content hash>` if it differs from
-   * that.
-   */
-  version: string;
-  /** The working tree's top folder. */
-  root: string;
-  /** Name of that folder. */
-  name: string;
-  /** The folder's path in the working tree, such as `services/web`; '' for its top folder. */
-  path: string;
-}
+import type { GitFacts } from './git-facts.ts';
 
 /**
  * The state of the git repository that contains a folder.
@@ -59,6 +38,14 @@ export async function gitFacts(folder: string): Promise<GitFacts> {
     name: basename(root),
     path: prefix.replace(/\/$/, ''),
   };
+}
+
+/** Whether a folder is in a repository that has this commit. */
+export function hasCommit(folder: string, commit: string): Promise<boolean> {
+  return git(folder, ['cat-file', '-e', `${commit}^{commit}`]).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** A hash of what differs from HEAD: changes, and untracked files that git doesn't ignore. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/program-path.ts';
-import type { GitFacts } from './git.ts';
+import type { GitFacts } from './git-facts.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
 export const imageLabels = {

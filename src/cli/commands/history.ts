@@ -1,4 +1,5 @@
 import { type AppVersion, appHistory } from '../../apps/deployments/history.ts';
+import { shortCommit } from '../../apps/deployments/restore-plan.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -20,7 +21,7 @@ function toText(versions: readonly AppVersion[], style: Style): string {
   const rows = versions.map(({ version, current, commit, differences }) => [
     current ? style.green('*') : ' ',
     version,
-    commit?.slice(0, 7) ?? '–',
+    commit ? shortCommit(commit) : '–',
     summary(differences),
   ]);
   return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED'].map(style.bold), ...rows]);

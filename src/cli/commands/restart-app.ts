@@ -1,4 +1,6 @@
-import { findPod } from '../../apps/find-pod.ts';
+import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import { findPod, readApp } from '../../apps/find-pod.ts';
+import { renewedLabels } from '../../apps/source/folder.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -9,10 +11,12 @@ export async function run(context: Context<'restart-app'>): Promise<number> {
   const destination = await openApps(context);
   const { marathon } = destination;
   const pod = await findPod(marathon, id);
-  return changeApps(context, destination, {
-    title: `restart ${id}`,
-    apps: [id],
+  // New tasks run the files that the folder has now; a change of labels restarts an app, too.
+  const labels = await renewedLabels(pod ?? (await readApp(marathon, id)));
+  const change: Change = (force) => {
     // Putting a pod unchanged restarts it.
-    change: (force) => (pod ? marathon.putPod({ ...pod }, force) : marathon.restartApp(id, force)),
-  });
+    if (pod) return marathon.putPod({ ...pod, ...(labels && { labels }) }, force);
+    return labels ? marathon.patchApp(id, { labels }, force) : marathon.restartApp(id, force);
+  };
+  return changeApps(context, destination, { title: `restart ${id}`, apps: [id], change });
 }

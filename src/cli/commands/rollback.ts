@@ -1,4 +1,4 @@
-import { findVersion } from '../../apps/deployments/history.ts';
+import { planRollback } from '../../operations/deploy/restore-version.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -9,10 +9,5 @@ import { openApps } from '../deploying/destination.ts';
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = appId(context.arguments.app);
   const destination = await openApps(context);
-  const version = await findVersion(destination.marathon, id, context.options.to);
-  return changeApps(context, destination, {
-    title: `roll ${id} back to ${version}`,
-    apps: [id],
-    change: (force) => destination.marathon.restoreVersion(id, version, force),
-  });
+  return changeApps(context, destination, await planRollback(context, destination.marathon, id, context.options.to));
 }

@@ -1,7 +1,9 @@
 import { changedFields } from '../../apps/definitions/set-fields.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { readApp } from '../../apps/find-pod.ts';
+import { renewedLabels } from '../../apps/source/folder.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { sameJson } from '../../support/same-json.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -16,7 +18,14 @@ export async function run(context: Context<'update'>): Promise<number> {
     });
   const destination = await openApps(context);
   const { marathon } = destination;
-  const fields = changedFields((await readApp(marathon, id)) as unknown as Record<string, unknown>, settings);
+  const app = await readApp(marathon, id);
+  const changed = changedFields(app as unknown as Record<string, unknown>, settings);
+  const replacesTasks = Object.entries(changed).some(
+    ([name, value]) => name !== 'instances' && !sameJson(value, app[name as keyof typeof app]),
+  );
+  // New tasks run the files that the app's folder has now.
+  const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
+  const fields = { ...changed, ...(labels && { labels }) };
   const change: Change = (force) => marathon.patchApp(id, fields, force);
   return changeApps(context, destination, { title: `update ${id}`, apps: [id], change });
 }

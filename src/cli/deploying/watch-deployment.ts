@@ -1,6 +1,6 @@
 import { dirname, relative } from 'node:path';
-import { namesPathIn } from '../../apps/definitions/labels.ts';
 import { withoutIgnored } from '../../apps/source/git.ts';
+import { namesPathIn } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
 import { deployPlanned, type PlannedDeployment, planDeployment } from '../../operations/deploy/plan.ts';

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
-import { restoreVersion, tryNow } from '../data/actions.ts';
+import { tryNow } from '../data/actions.ts';
 import { nodeOf } from '../data/places.ts';
 import { getJson } from '../data/requests.ts';
 import type { FoundTrouble } from '../data/store.ts';
@@ -12,6 +12,7 @@ import { describeRefusal } from '../model/refusals.ts';
 import { formatRoute } from '../model/routes.ts';
 import { lastVersionThatRan, type MesosTask } from '../model/tasks.ts';
 import { perform } from '../parts/notices.tsx';
+import { restore } from '../parts/restore.ts';
 import { NextTry, toneOf, Why } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
@@ -107,12 +108,7 @@ function GoBack({ app, remembered }: { app: AppInfo; remembered: readonly MesosT
   const good = lastVersionThatRan(app, versions, remembered);
   if (good === undefined) return null;
   return (
-    <button
-      type="button"
-      class="button small"
-      title={`That of ${formatDate(good)}`}
-      onClick={() => perform(`${id} goes back to ${formatDate(good)}`, (force) => restoreVersion(id, good, force))}
-    >
+    <button type="button" class="button small" title={`That of ${formatDate(good)}`} onClick={() => restore(app, good)}>
       Go back to the last version that ran
     </button>
   );

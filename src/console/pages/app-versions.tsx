@@ -1,12 +1,11 @@
 import { useState } from 'preact/hooks';
-import { replacePod, restoreVersion } from '../data/actions.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion, readVersions } from '../data/versions.ts';
 import { writtenDefinition } from '../model/definitions.ts';
 import { formatDate } from '../model/format.ts';
 import { Comparison } from '../parts/comparison.tsx';
 import { Loading } from '../parts/loading.tsx';
-import { perform } from '../parts/notices.tsx';
+import { restore } from '../parts/restore.ts';
 import { Ago } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
 
@@ -52,15 +51,7 @@ export function VersionsTab({ id }: { id: string }) {
               </span>
               <span class="grow" />
               {shown !== now.version && (
-                <button
-                  type="button"
-                  class="button"
-                  onClick={() =>
-                    perform(`${id} goes back to ${formatDate(shown)}`, (force) =>
-                      app ? restoreVersion(id, shown, force) : replacePod(id, JSON.stringify(old), force),
-                    )
-                  }
-                >
+                <button type="button" class="button" onClick={() => restore(now, shown)}>
                   Restore it
                 </button>
               )}

@@ -1,6 +1,6 @@
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '../../protocols/marathon/types.ts';
-import { stopDeployment, undoDeployment } from '../data/actions.ts';
+import { stopDeployment } from '../data/actions.ts';
 import { events } from '../data/event-log.ts';
 import { apps, deployments, loaded, troubles, workloads } from '../data/store.ts';
 import { endedBy, generationsOf, type Step, stepsOf } from '../model/deployments.ts';
@@ -9,6 +9,7 @@ import { formatRoute } from '../model/routes.ts';
 import { Loading } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
 import { perform } from '../parts/notices.tsx';
+import { undo } from '../parts/restore.ts';
 import { toneOf, Why } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 
@@ -44,7 +45,7 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
           type="button"
           class="button small"
           title="Restores the previous state by another deployment"
-          onClick={() => perform(`${title}: the previous state is being restored`, () => undoDeployment(id))}
+          onClick={() => undo(id, affected, title)}
         >
           Undo
         </button>

@@ -1,10 +1,10 @@
 import { resolve, sep } from 'node:path';
 import { imagesOf } from '../../apps/definitions/definition.ts';
-import { namesPathIn } from '../../apps/definitions/labels.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import type { AppChange, Difference } from '../../apps/deployments/differences.ts';
 import { planChanges, unnoticedFiles } from '../../apps/deployments/plan-changes.ts';
 import { pushImage } from '../../apps/source/image.ts';
+import { namesPathIn } from '../../apps/source/named-paths.ts';
 import type { Force } from '../../clients/marathon.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';

@@ -1,0 +1,121 @@
+import { answerOnly } from '../../protocols/marathon/app-fields.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import type { AppJson } from '../../protocols/marathon/types.ts';
+import { sameJson } from '../../support/same-json.ts';
+import { shellWord } from '../../support/shell-word.ts';
+import type { GitFacts } from '../source/git-facts.ts';
+import { namesPathIn } from '../source/named-paths.ts';
+
+/** Marathon's versions hold definitions, but not the files of an app that runs from `{{folder}}`. */
+
+export type StoredVersion = AppJson | PodJson;
+
+type Definition = { id: string } & Record<string, unknown>;
+
+/** The folder whose files an app runs. */
+export interface SourceFolder {
+  path: string;
+  /** Undefined if its state can't be read, as in a browser. */
+  git?: Pick<GitFacts, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
+}
+
+/** Says that a folder's files aren't those of a version, and how to get them. */
+export interface SourceMismatch {
+  message: string;
+  hint: string;
+}
+
+/** How to restore a version. */
+export type RestorePlan =
+  /** As Marathon has stored it. */
+  | { kind: 'stored' }
+  /** With labels for the files that its tasks will run. `isSourceOnly`: the current definition is the same. */
+  | { kind: 'relabelled'; definition: Definition; mismatch: SourceMismatch | undefined; isSourceOnly: boolean };
+
+/** @param folder that of `wanted`; undefined if it runs from none */
+export function planRestore(
+  current: StoredVersion | undefined,
+  wanted: StoredVersion,
+  folder: SourceFolder | undefined,
+  now: Date,
+): RestorePlan {
+  const keepsTasks = current !== undefined && sameJson(withoutScale(current), withoutScale(wanted));
+  if (!folder || keepsTasks || hasFilesOf(folder, wanted)) return { kind: 'stored' };
+  const isSourceOnly = current !== undefined && differInSourceOnly(current, wanted);
+  const isKnown = isSourceOnly || commitOf(wanted) !== undefined;
+  return {
+    kind: 'relabelled',
+    definition: { ...definitionOf(wanted), labels: labelsFor(wanted, folder, now) },
+    mismatch: isKnown ? describeMismatch(wanted, folder) : undefined,
+    isSourceOnly,
+  };
+}
+
+/** The folder that a version runs from, by its own label or that of another version of the app. */
+export function labelledFolder(app: StoredVersion, other?: StoredVersion): string | undefined {
+  const folders = [app, other].flatMap((each) => each?.labels?.[sourceLabels.folder] ?? []);
+  return folders.find((folder) => namesPathIn(folder, withoutSource(app)));
+}
+
+export function commitOf({ labels }: Pick<StoredVersion, 'labels'>): string | undefined {
+  return labels?.[sourceLabels.commit];
+}
+
+export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labels'>): boolean {
+  const commit = commitOf(app);
+  return git !== undefined && (git.version === commit || (git.commit === commit && !git.dirty));
+}
+
+/** An app's labels for tasks that start from the folder now. If its state is unknown, they name no commit. */
+export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git }: SourceFolder, now: Date) {
+  const { [sourceLabels.commit]: _commit, [sourceLabels.branch]: _branch, ...others } = app.labels ?? {};
+  return {
+    ...others,
+    ...(git && { [sourceLabels.commit]: git.version, [sourceLabels.branch]: git.branch }),
+    [sourceLabels.time]: now.toISOString(),
+    [sourceLabels.folder]: path,
+  };
+}
+
+export function differInSourceOnly(a: StoredVersion, b: StoredVersion): boolean {
+  return sameJson(withoutSource(a), withoutSource(b));
+}
+
+function describeMismatch(wanted: StoredVersion, folder: SourceFolder): SourceMismatch {
+  const { path, git } = folder;
+  const label = commitOf(wanted);
+  const state = git ? `which are at ${shortCommit(git.version)}, not` : 'which may not be';
+  const what = label ? `${state} at that version's ${shortCommit(label)}` : "and that version's commit is unknown";
+  return { message: `${wanted.id} runs the files in ${path}, ${what}`, hint: checkoutHint(wanted, folder) };
+}
+
+/** How to run the files of a version. */
+export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
+  const [commit, changes] = commitOf(wanted)?.split('-dirty.') ?? [];
+  if (!commit) return 'Check out the files that you want, then run `devcluster deploy`.';
+  const place = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : shellWord(path)}`;
+  const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
+  const lost = changes === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
+  return `${first} \`git${place} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
+}
+
+/** `1a2b3c4`, or `1a2b3c4-dirty.5d6e` with uncommitted changes. */
+export function shortCommit(label: string): string {
+  return label.replace(/^([0-9a-f]{7})[0-9a-f]*/, '$1').replace(/(-dirty\.[0-9a-f]{4})[0-9a-f]*$/, '$1');
+}
+
+function definitionOf(app: StoredVersion): Definition {
+  return { ...Object.fromEntries(Object.entries(app).filter(([key]) => !answerOnly.has(key))), id: app.id };
+}
+
+function withoutScale(app: StoredVersion): object {
+  return { ...definitionOf(app), instances: 0, scaling: 0 };
+}
+
+/** The label of the image stays: an image is restored with the definition. */
+function withoutSource(app: StoredVersion): object {
+  const { commit, branch, time, folder } = sourceLabels;
+  const { [commit]: _commit, [branch]: _branch, [time]: _time, [folder]: _folder, ...labels } = app.labels ?? {};
+  return { ...definitionOf(app), labels };
+}

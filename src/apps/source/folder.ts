@@ -1,0 +1,47 @@
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { valueOr } from '../../support/errors.ts';
+import {
+  commitOf,
+  hasFilesOf,
+  labelledFolder,
+  labelsFor,
+  type SourceFolder,
+  type StoredVersion,
+} from '../deployments/restore-plan.ts';
+import { gitFacts, hasCommit } from './git.ts';
+
+/**
+ * The folder whose files a version of an app runs, in its present state; undefined if it runs from none.
+ * @param other another version of the app, which may have the labels that this one lacks
+ */
+export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
+  const path = labelledFolder(app, other) ?? (await unlabelledFolder(app, commitOf(app) ?? (other && commitOf(other))));
+  return path === undefined ? undefined : { path, git: await gitFacts(path).catch(() => undefined) };
+}
+
+/** The labels that an app needs if its tasks are replaced now; undefined if its own are still true. */
+export async function renewedLabels(app: StoredVersion): Promise<Record<string, string> | undefined> {
+  const folder = commitOf(app) === undefined ? undefined : await findSourceFolder(app);
+  return folder?.git && !hasFilesOf(folder, app) ? labelsFor(app, folder, new Date()) : undefined;
+}
+
+/** Earlier releases didn't label the folder: it is the first one in the definition whose repository has the commit. */
+async function unlabelledFolder(app: StoredVersion, label: string | undefined): Promise<string | undefined> {
+  const [commit] = /^[0-9a-f]{40,}/.exec(label ?? '') ?? [];
+  if (commit === undefined) return undefined;
+  for (const folder of new Set(pathsIn({ ...app, id: '' }).map(nearestFolder)))
+    if (folder !== '/' && (await hasCommit(folder, commit))) return folder;
+  return undefined;
+}
+
+/** Absolute paths in the strings of a value: whole strings, quoted parts, and words. */
+function pathsIn(value: unknown): string[] {
+  if (typeof value !== 'string') return value && typeof value === 'object' ? Object.values(value).flatMap(pathsIn) : [];
+  const parts = [...value.matchAll(/'(\/[^']+)'|"(\/[^"]+)"|(?<![\w/.:])(\/[^\s'";:&|]+)/g)];
+  return [...(value.startsWith('/') ? [value] : []), ...parts.map(([, a, b, c]) => a ?? b ?? c ?? '/')];
+}
+
+function nearestFolder(path: string): string {
+  return path === '/' || valueOr(() => statSync(path).isDirectory(), false) ? path : nearestFolder(dirname(path));
+}

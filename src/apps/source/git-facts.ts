@@ -1,0 +1,21 @@
+/** Facts about the deployed source, for templates and labels. */
+export interface GitFacts {
+  /** The full hash of HEAD. */
+  commit: string;
+  short: string;
+  /** `HEAD` if no branch is checked out. */
+  branch: string;
+  /** Whether the folder has uncommitted changes. */
+  dirty: boolean;
+  /**
+   * Identifies the folder's content: the last commit that changed it, with `-dirty.<content hash>` if it differs from
+   * that.
+   */
+  version: string;
+  /** The working tree's top folder. */
+  root: string;
+  /** Name of that folder. */
+  name: string;
+  /** The folder's path in the working tree, such as `services/web`; '' for its top folder. */
+  path: string;
+}

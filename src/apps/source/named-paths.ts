@@ -1,0 +1,17 @@
+/** Whether a definition names the folder or a path in it, so that its tasks may run files from there. */
+export function namesPathIn(folder: string, definition: unknown): boolean {
+  return pathsIn(folder).test(JSON.stringify(definition));
+}
+
+/** A definition as text, with the folder's name removed from the beginning of paths. */
+export function withoutPathsIn(folder: string, definition: unknown): string {
+  return JSON.stringify(definition).replace(pathsIn(folder), '');
+}
+
+/** Matches a folder's name, but not a longer name that begins with it: `/x/web` isn't in `/x/web-old`. */
+function pathsIn(folder: string): RegExp {
+  const name = JSON.stringify(folder)
+    .slice(1, -1)
+    .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return new RegExp(folder.endsWith('/') ? name : `${name}(?![\\p{L}\\p{N}_.-])`, 'gu');
+}

@@ -1,0 +1,61 @@
+import {
+  checkoutHint,
+  commitOf,
+  differInSourceOnly,
+  labelledFolder,
+  planRestore,
+  type SourceMismatch,
+  type StoredVersion,
+} from '../../apps/deployments/restore-plan.ts';
+import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';
+import { messageOf } from '../data/requests.ts';
+import { apps, pods } from '../data/store.ts';
+import { readVersion } from '../data/versions.ts';
+import { formatDate } from '../model/format.ts';
+import { add, perform } from './notices.tsx';
+
+/** Restores a version of an app or pod. A browser can't see the files of one that runs from a folder, and says so. */
+export async function restore(current: StoredVersion, version: string): Promise<void> {
+  const { id } = current;
+  const isPod = 'containers' in current;
+  const wanted = await readVersion(id, isPod, version).catch((error) => add({ tone: 'bad', text: messageOf(error) }));
+  if (!wanted) return;
+  const path = labelledFolder(wanted, current);
+  if (differInSourceOnly(current, wanted) && (path !== undefined || commitOf(wanted) !== commitOf(current)))
+    return add({
+      tone: 'bad',
+      text: `Nothing was changed: that version of ${id} has the same definition, and the console can’t restore files`,
+      hint: checkoutHint(wanted, path === undefined ? undefined : { path }),
+    });
+  const plan = planRestore(current, wanted, path === undefined ? undefined : { path }, new Date());
+  const isDone = await perform(`${id} goes back to ${formatDate(version)}`, (force) => {
+    if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
+    const text = JSON.stringify(plan.kind === 'stored' ? wanted : plan.definition);
+    return (isPod ? replacePod : replaceApp)(id, text, force);
+  });
+  if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
+}
+
+/** Reverts a deployment, and corrects the labels that Marathon restores with apps that run from a folder. */
+export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
+  const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
+  await perform(`${title}: the previous state is being restored`, async () => {
+    const { version } = (await undoDeployment(deployment)) as { version: string };
+    for (const current of before.filter((each) => labelledFolder(each) !== undefined)) {
+      const isPod = 'containers' in current;
+      // An app that the deployment had created has no such version.
+      const restored = await readVersion(current.id, isPod, version).catch(() => undefined);
+      const path = restored && labelledFolder(restored, current);
+      if (!restored || path === undefined || commitOf(restored) === commitOf(current)) continue;
+      const plan = planRestore(current, restored, { path }, new Date());
+      if (plan.kind === 'stored') continue;
+      if (plan.mismatch) warn(plan.mismatch);
+      // Replacing a deployment of several apps would leave the others half done.
+      if (ids.length === 1) await (isPod ? replacePod : replaceApp)(current.id, JSON.stringify(plan.definition), true);
+    }
+  });
+}
+
+function warn({ message, hint }: SourceMismatch): void {
+  add({ tone: 'bad', text: `Only the definition is restored: ${message}`, hint });
+}

@@ -1,0 +1,36 @@
+import { findVersion } from '../../apps/deployments/history.ts';
+import { planRestore } from '../../apps/deployments/restore-plan.ts';
+import { findSourceFolder } from '../../apps/source/folder.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import type { OperationContext } from '../context.ts';
+import type { Deployment } from './deploy.ts';
+
+/**
+ * The deployment that restores an earlier version of an app. Warns if the app will run other files than that version's.
+ * @param to a version or a commit; default: the previous version
+ * @throws DevclusterError notFound; deployment / SOURCE_DIFFERS if only the files differ, which Marathon can't restore
+ */
+export async function planRollback(
+  { progress }: Pick<OperationContext, 'progress'>,
+  marathon: MarathonClient,
+  id: string,
+  to: string | undefined,
+): Promise<Deployment> {
+  const version = await findVersion(marathon, id, to);
+  const [current, wanted] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
+  const folder = await findSourceFolder(wanted, current);
+  const plan = planRestore(current, wanted, folder, new Date());
+  const deployment = { title: `roll ${id} back to ${version}`, apps: [id] };
+  if (plan.kind === 'stored') return { ...deployment, change: (force) => marathon.restoreVersion(id, version, force) };
+  const { definition, mismatch, isSourceOnly } = plan;
+  if (mismatch && isSourceOnly)
+    throw new DevclusterError(
+      'deployment',
+      'SOURCE_DIFFERS',
+      `Nothing was changed: version ${version} has the same definition.\n${mismatch.message}`,
+      { hint: mismatch.hint, details: { version, folder: folder?.path } },
+    );
+  if (mismatch) progress.warn(`only the definition is restored: ${mismatch.message}. ${mismatch.hint}`);
+  return { ...deployment, change: (force) => marathon.putApp(definition, force) };
+}

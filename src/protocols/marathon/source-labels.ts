@@ -1,0 +1,12 @@
+/** Labels that say which source an app was deployed from. */
+export const sourceLabels = {
+  /** The last commit that changed the source, with `-dirty.<content hash>` if the source differed from it. */
+  commit: 'devcluster.commit',
+  branch: 'devcluster.branch',
+  /** When it was deployed, ISO 8601. */
+  time: 'devcluster.time',
+  /** The folder of that commit, if the app runs files from it. */
+  folder: 'devcluster.folder',
+  /** Identifies the content of the image that was built for it. */
+  image: 'devcluster.image',
+} as const;

@@ -1,0 +1,119 @@
+import { execFileSync, execSync } from 'node:child_process';
+import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { renewedLabels } from '../../../src/apps/source/folder.ts';
+import { type Deployment, runDeployment } from '../../../src/operations/deploy/deploy.ts';
+import { deployPlanned, planDeployment } from '../../../src/operations/deploy/plan.ts';
+import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
+import { openTarget } from '../../../src/operations/destination.ts';
+import type { DevclusterError } from '../../../src/support/errors.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
+import { skippedWithout } from '../../support/skipped.ts';
+import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
+
+let mesos: MesosForTests;
+beforeAll(async () => {
+  mesos = await startEmbeddedMesos();
+});
+afterAll(() => mesos.close());
+
+const limits = { timeoutSeconds: 50, stayUpMs: 1 };
+const failureOf = (work: Promise<unknown>) => work.then(() => expect.unreachable()).catch((e: DevclusterError) => e);
+
+/** A repository with an app whose tasks write its file `code` and their variable WORD to the ignored file `answer`. */
+async function project(id: string) {
+  const cwd = await realpath(await mkdtemp(join(tmpdir(), 'roll back-')));
+  onTestFinished(() => rm(cwd, { recursive: true }));
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], { cwd, encoding: 'utf8' });
+  git('init', '-q');
+  await writeFile(join(cwd, '.gitignore'), 'answer\nstate\n');
+  const warnings: string[] = [];
+  const progress = { ...silentProgress, warn: (text: string) => void warnings.push(text) };
+  const context = { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') }, progress, signal: new AbortController().signal };
+  const destination = await openTarget(context, { name: 'test', url: mesos.marathon.url });
+  const { marathon } = destination;
+  const run = (deployment: Deployment) => runDeployment(context, destination, deployment, limits);
+  return {
+    marathon,
+    warnings,
+    run,
+    async commit(code: string, fields: object = {}) {
+      const cmd = 'cd {{folder}} && echo $(cat code) $WORD > answer && exec sleep 1000';
+      await writeFile(join(cwd, 'app.json'), JSON.stringify({ id, cmd, cpus: 0.01, mem: 8, ...fields }));
+      await writeFile(join(cwd, 'code'), code);
+      git('add', '.');
+      git('commit', '-qm', code);
+      return git('rev-parse', 'HEAD').trim();
+    },
+    async deploy(options = {}) {
+      const paths = [join(cwd, 'app.json')];
+      const planned = await planDeployment(context, destination, { paths, image: { build: 'never' } });
+      return deployPlanned(context, destination, planned, { ...limits, ...options });
+    },
+    rollback: async (to?: string) => run(await planRollback(context, marathon, id, to)),
+    follow: (hint = '') => execSync(/`(git .*?)`/.exec(hint)?.[1] ?? 'false', { stdio: 'ignore' }),
+    answers: (text: string) => expect.poll(() => readFile(join(cwd, 'answer'), 'utf8')).toBe(`${text}\n`),
+    label: async () => (await marathon.app(id)).labels['devcluster.commit'],
+  };
+}
+
+describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app that runs from a folder', () => {
+  test.each(['labelled', 'unlabelled'])('is not rolled back if only its files differ: %s folder', async (kind) => {
+    const id = `/${kind}`;
+    const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
+    const deployAsReleased = async () => {
+      await deploy();
+      if (kind === 'labelled') return;
+      const { 'devcluster.folder': _, ...labels } = (await marathon.app(id)).labels;
+      await run({ title: '', apps: [id], change: () => marathon.patchApp(id, { labels }) });
+    };
+    const good = await commit('good');
+    await deployAsReleased();
+    await commit('bug');
+    await deployAsReleased();
+    const { version } = await marathon.app(id);
+
+    const error = await failureOf(rollback());
+    expect(error).toMatchObject({ kind: 'deployment', code: 'SOURCE_DIFFERS' });
+    expect((await marathon.app(id)).version).toBe(version);
+    follow(error.hint);
+    await rollback();
+    await answers('good');
+    expect(await label()).toBe(good);
+  });
+
+  test('gets its definition back with a warning, and the next deployment sees the other files', async () => {
+    const { commit, deploy, rollback, follow, answers, label, warnings } = await project('/both');
+    await commit('good', { env: { WORD: 'one' } });
+    await deploy();
+    const bug = await commit('bug', { env: { WORD: 'two' } });
+    await deploy();
+
+    await rollback();
+    await answers('bug one');
+    expect(await label()).toBe(bug);
+    expect(warnings).toEqual([expect.stringContaining(`which are at ${bug.slice(0, 7)}, not at`)]);
+    follow(warnings[0]);
+    await deploy();
+    await answers('good one');
+  });
+
+  test('is labelled with the files that it runs after `deploy --rollback`, and after a restart', async () => {
+    const { marathon, commit, deploy, follow, answers, label } = await project('/failing');
+    const good = await commit('good');
+    await deploy();
+    const bug = await commit('bug', { cpus: 1000 });
+
+    const error = await failureOf(deploy({ rollback: true }));
+    expect(error).toMatchObject({ code: 'ROLLED_BACK', hint: expect.stringContaining('The earlier definition runs') });
+    await answers('bug');
+    expect(await label()).toBe(bug);
+    follow(error.hint);
+    expect(await renewedLabels(await marathon.app('/failing'))).toMatchObject({ 'devcluster.commit': good });
+    await deploy();
+    await answers('good');
+  });
+});
