@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -17,7 +17,6 @@ interface Step {
   env?: Record<string, string>;
 }
 
-/** Where GitHub's runner would have the action's files. */
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const action = parse(await readFile(join(checkout, 'action.yml'), 'utf8')) as {
   inputs: Record<string, { default: string }>;
@@ -27,10 +26,16 @@ const action = parse(await readFile(join(checkout, 'action.yml'), 'utf8')) as {
 
 let place: Workplace;
 let temp: string;
+/** Where GitHub's runner would have the action's files. */
+let actionPath: string;
 beforeEach(async () => {
   place = await createWorkplace();
   temp = join(place.folder, 'runner-temp');
   await mkdir(temp);
+  // Not the checkout: if that has no dist/types, the action runs `npm ci` there, under the tests that are running.
+  actionPath = join(place.folder, 'action');
+  await mkdir(join(actionPath, 'dist', 'types'), { recursive: true });
+  await symlink(join(checkout, 'bin'), join(actionPath, 'bin'));
 });
 afterEach(() => place.close());
 
@@ -59,7 +64,7 @@ async function runStep(
       DEVCLUSTER_NAME: '',
       XDG_STATE_HOME: place.stateHome,
       DEVCLUSTER_RUNTIME: 'process',
-      GITHUB_ACTION_PATH: checkout,
+      GITHUB_ACTION_PATH: actionPath,
       GITHUB_ENV: join(temp, 'env'),
       GITHUB_OUTPUT: join(temp, 'output'),
       RUNNER_NAME: 'Runner 1',
