@@ -50,7 +50,8 @@ export function listedApp(app: AppInfo, trouble: Trouble | undefined, locate: Lo
     id: app.id,
     instances: app.instances,
     tasksRunning,
-    tasksHealthy: app.tasksHealthy ?? 0,
+    // Marathon goes on counting the last results of unreachable tasks.
+    tasksHealthy: Math.min(app.tasksHealthy ?? 0, app.tasks?.filter(isHealthy).length ?? tasksRunning),
     tasksUnhealthy: unhealthy.length,
     version: app.version,
     deployments: (app.deployments ?? []).map(({ id }) => id),

@@ -35,7 +35,8 @@ export function commandLinesWith(
   cluster?: string,
 ): (text: string) => string {
   const pattern = new RegExp(`(?<![\\w./-])devcluster(?= (?:\\[|--help|(?:${commands.join('|')})\\b))`, 'g');
-  const namesCluster = /^[^`\n]* -c /;
+  // After `--`, -c belongs to another program.
+  const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
   return (text) =>
     text.replace(pattern, (_, at: number) =>
       cluster === undefined || namesCluster.test(text.slice(at)) ? program : `${program} -c ${cluster}`,

@@ -1,3 +1,6 @@
+import { mayBeDone } from '../clients/http.ts';
+import { outageOf } from '../cluster/status.ts';
+import type { Outage } from '../protocols/outage.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { chosenTarget } from './deploying/destination.ts';
 import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
@@ -20,8 +23,23 @@ export async function explain(thrown: unknown, context: CommandContext): Promise
   }
 }
 
+/** Replaces the answers of single servers by their cause. Scripts depend on the code and exit code, which stay. */
+function withOutage(error: DevclusterError, outage: Outage | undefined): DevclusterError {
+  if (!outage) return error;
+  // Further lines say what became of the change.
+  const [answers = '', ...outcome] = error.message.split('\n');
+  const cause = outage.leaderless ? [`${answers.split(': ')[0]}: ${outage.message}`] : [answers, outage.message];
+  const message = [...cause, ...outcome].join('\n');
+  const after = mayBeDone(error) ? ' After that, `devcluster apps` shows whether the change was stored.' : '';
+  return new DevclusterError(error.kind, error.code, message, {
+    hint: outage.hint + after,
+    details: { ...(error.details as object | undefined), outage },
+    cause: error,
+  });
+}
+
 /**
- * If a service doesn't answer because the cluster is stopped or Docker isn't running, returns an error that says so.
+ * If a service doesn't answer because nodes are down or Docker isn't running, returns an error that says so.
  */
 async function explainUnreachable(error: unknown, context: CommandContext): Promise<unknown> {
   if (!(error instanceof DevclusterError) || error.code !== 'SERVICE_UNREACHABLE') return error;
@@ -29,7 +47,7 @@ async function explainUnreachable(error: unknown, context: CommandContext): Prom
     if (await isAboutTarget(context)) return error;
     const { plan, runtime } = await openCluster(context);
     const units = await runtime.inspect(plan);
-    if (units.some(({ state }) => state !== 'stopped')) return error;
+    if (units.some(({ state }) => state !== 'stopped')) return withOutage(error, outageOf(plan, units));
     return new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
       hint: 'Run `devcluster start` first.',
       cause: error,

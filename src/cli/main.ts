@@ -72,7 +72,10 @@ export async function main(argv: readonly string[]): Promise<never> {
     await progress.close();
   } catch (thrown) {
     await progress?.close();
-    const error = context === undefined ? thrown : await (await import('./explain.ts')).explain(thrown, context);
+    const misread = (await import('./missing-separator.ts')).withMissingSeparator(thrown, argv, commands);
+    // What followed -c wasn't meant as a cluster.
+    if (misread) asTyped = commandLinesWith(program, names);
+    const error = misread ?? (context ? await (await import('./explain.ts')).explain(thrown, context) : thrown);
     const report = reportOf(error, asTyped);
     exitCode = report.exitCode;
     if (json) await write(process.stdout, `${jsonText(report.document, 2)}\n`);

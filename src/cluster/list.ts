@@ -10,6 +10,8 @@ export interface ListedCluster {
   engine?: string;
   nodes?: number;
   createdAt?: string;
+  /** Only after `down --keep-data`. */
+  dataKept?: true;
   /** Why the state is unknown. */
   reason?: string;
 }
@@ -31,7 +33,7 @@ async function listed(context: ClusterContext, name: string): Promise<ListedClus
       nodes: record.plan.nodes.length,
       createdAt: record.createdAt,
     };
-    if (record.phase === 'kept') return { ...facts, state: 'absent' };
+    if (record.phase === 'kept') return { ...facts, state: 'absent', dataKept: true };
     const units = await (await context.runtime(record.runtime)).inspect(record.plan);
     const running = units.filter((unit) => unit.state === 'running' && unit.stoppedServices.length === 0).length;
     if (units.every((unit) => unit.state === 'stopped')) return { ...facts, state: 'stopped' };

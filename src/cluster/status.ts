@@ -8,6 +8,7 @@ import { describeOther } from '../migrations/node-programs.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
+import { findOutage, type Outage } from '../protocols/outage.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { describeOverload } from '../support/attentive-clock.ts';
 import { clientsOf } from './clients.ts';
@@ -64,6 +65,8 @@ export interface StatusDocument {
   /** Reachable from the laptop; `mesos` and `marathon` are the leaders'. */
   endpoints?: Endpoints | undefined;
   nodes: NodeReport[];
+  /** What is down while other parts run, and how to bring it back. */
+  outage?: Outage | undefined;
   /** The state of the container that opens the cluster's ports on this machine, if Docker needs one. */
   portForwarder?: PortsStatus | undefined;
   /** `leader` is a node's name. Without a leader the numbers are unknown, and null. */
@@ -205,6 +208,7 @@ export async function describe(
     accessNotes: accessNotes.length > 0 ? accessNotes : undefined,
     endpoints: endpointsByLeaders(plan, leaders),
     nodes,
+    outage: outageOf(plan, [...units.values()]),
     portForwarder,
     ...Object.fromEntries(figures),
     troubles: known,
@@ -298,6 +302,27 @@ export function askLostNodes({ plan, runtime }: { plan: ClusterPlan; runtime: Ru
       (units) => lostNodes(plan, units),
       () => new Set(),
     );
+}
+
+/** What is down according to the runtime, unless the whole cluster is stopped. @internal */
+export function outageOf(plan: ClusterPlan, statuses: readonly UnitStatus[]): Outage | undefined {
+  const units = new Map(statuses.map((unit) => [unit.id, unit]));
+  const nodes = plan.nodes.map((node) => ({
+    name: node.name,
+    state: availabilityOf(node, units),
+    services: servicesOf(node).map((service) => ({
+      component: service.component,
+      isStopped: serviceState(node, service, units).state === 'stopped',
+    })),
+  }));
+  return nodes.every(({ state }) => state === 'stopped') ? undefined : findOutage(nodes);
+}
+
+/** With upstream programs a node has several containers: while one of them runs, only services are down. */
+function availabilityOf(node: NodePlan, units: ReadonlyMap<string, UnitStatus>): NodeState {
+  const state = nodeState(node, units);
+  const own = node.units.flatMap((unit) => units.get(unit.id)?.state ?? []);
+  return state === 'failed' && own.includes('running') && !own.includes('failed') ? 'running' : state;
 }
 
 function nodeState(node: NodePlan, units: ReadonlyMap<string, UnitStatus>): NodeState {

@@ -13,6 +13,7 @@ import { InternalsPage } from './pages/internals.tsx';
 import { NewPage } from './pages/new.tsx';
 import { NodesPage } from './pages/nodes.tsx';
 import { Notices } from './parts/notices.tsx';
+import { OutageBar } from './parts/outage-bar.tsx';
 import { Ago, now } from './parts/time.tsx';
 import { type Theme, theme } from './theme.ts';
 
@@ -21,6 +22,7 @@ export function Frame() {
     <div class="frame">
       <TopBar />
       <div>
+        <OutageBar />
         <ConnectionBar />
       </div>
       <main tabIndex={-1}>{pageOf(route.value)}</main>

@@ -65,20 +65,21 @@ export function installedEntries(apps: readonly AppInfo[], reaching: Reaching): 
  */
 export function catalogVariables(apps: readonly AppInfo[], reaching: Reaching): Record<string, string> {
   return Object.fromEntries(
-    installedEntries(apps, reaching).flatMap(({ id, urls }) =>
-      urls
-        ? [
-            [
-              `${id
-                .slice(catalogGroup.length + 1)
-                .toUpperCase()
-                .replace(/\W/g, '_')}_URL`,
-              urls.here,
-            ],
-          ]
-        : [],
-    ),
+    installedEntries(apps, reaching).flatMap(({ id, urls }) => (urls ? [[variableOf(id), urls.here]] : [])),
   );
+}
+
+/** The variables that {@link catalogVariables} leaves out since no task runs, with the ids of their entries. */
+export function missingVariables(apps: readonly AppInfo[], reaching: Reaching): { name: string; id: string }[] {
+  const hasUrl = (id: string) => apps.some((app) => isWithin(app.id, id) && catalogLabels.url in app.labels);
+  return installedEntries(apps, reaching).flatMap(({ id, urls }) =>
+    !urls && hasUrl(id) ? [{ name: variableOf(id), id }] : [],
+  );
+}
+
+function variableOf(id: string): string {
+  const name = id.slice(catalogGroup.length + 1);
+  return `${name.toUpperCase().replace(/\W/g, '_')}_URL`;
 }
 
 /** The entry that is installed at an id. @param apps with their tasks, for the addresses */

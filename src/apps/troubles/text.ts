@@ -30,11 +30,12 @@ function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly Decli
   return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;
 }
 
-function describeLack(app: Demand, { reasons, tooLarge, absent = [] }: Extract<Cause, { kind: 'unplaced' }>): string {
+function describeLack(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
+  const { reasons, tooLarge, full, absent = [] } = cause;
   const down = absent.length > 0 ? [describeAbsent(absent)] : [];
   if (tooLarge === undefined && reasons.length === 0) return `no Mesos agent runs, since ${down}`;
   const lacks = reasons.map((step) => lacking(app, step) + shareOf(step, reasons));
-  return [tooLarge ?? `waits: ${lacks.join('; ')}`, ...down].join('; ');
+  return [tooLarge ?? `waits: ${full ?? lacks.join('; ')}`, ...down].join('; ');
 }
 
 /** @param names of nodes and agents that are down, at least one */

@@ -81,7 +81,10 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
         const totals = nodes.map(({ total }) => total);
         const tooLarge = lackOfRoom(wanted, totals) ?? lackOfPorts(fixedPorts(wanted), nodes);
         const { names = [] } = (await evidence.absent?.()) ?? {};
-        return { ...cause, tooLarge, ...(names.length > 0 && { absent: names }) };
+        const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
+        const unused = nodes.map(({ free }) => free);
+        const full = blamesRole ? lackOfRoom(wanted, unused, ' free') : undefined;
+        return { ...cause, tooLarge, ...(full && { full }), ...(names.length > 0 && { absent: names }) };
       }
       const node = evidence.nodeAt?.(away.host, away.ports);
       // Its agent is back, and will soon make an offer or say what became of the task.

@@ -1,24 +1,47 @@
+import { askTroubles } from '../../apps/troubles/ask.ts';
 import { clusterEnvironment } from '../../cluster/environment.ts';
-import { describe } from '../../cluster/status.ts';
+import { askLostNodes, describe } from '../../cluster/status.ts';
 import { entryVariables } from '../../operations/environment.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { pastProxy } from '../../runtime/past-proxy.ts';
 import { fishWord, shellWord } from '../../support/shell-word.ts';
 import type { Context } from '../commands.ts';
-import { openCluster } from '../open-cluster.ts';
+import { reportOf } from '../errors.ts';
+import { explain } from '../explain.ts';
+import { type CliCluster, openCluster } from '../open-cluster.ts';
 
 /** `env`: prints what tools and tests need to find the cluster. */
 export async function run(context: Context<'env'>): Promise<void> {
-  const { record, plan, runtime } = await openCluster(context);
+  const cluster = await openCluster(context);
+  const { record, plan, runtime } = cluster;
   const { endpoints } = await describe(record, runtime);
   const addresses = plan.nodes.map(({ site }) => site.address);
   const variables: Record<string, string> = {
-    ...(endpoints?.marathon ? await entryVariables(plan).catch(() => ({})) : {}),
+    ...(endpoints?.marathon ? await variablesOfEntries(context, cluster) : {}),
     ...clusterEnvironment(plan, endpoints),
     ...pastProxy(context.env, { ...plan, addresses }),
   };
   const shell = context.options.shell ?? guessShell(context.env.SHELL);
   const lines = Object.entries(variables).map(([name, value]) => assignment(shell, name, value));
   context.output.result(variables, lines.join('\n'));
+}
+
+/** The addresses of catalog entries. Warns of those that aren't known, and says why. */
+async function variablesOfEntries(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
+  const { plan, marathon, mesos } = cluster;
+  try {
+    return await entryVariables(plan, async (missing) => {
+      const troubles = await askTroubles(marathon, mesos, plan, askLostNodes(cluster)).catch(() => []);
+      for (const { name, id } of missing) {
+        const { app = id, sentence = 'no task runs' } = troubles.find((each) => isWithin(each.app, id)) ?? {};
+        context.progress.warn(`${name} is left out. ${app}: ${sentence}`);
+      }
+    });
+  } catch (error) {
+    const { message, hint = '' } = reportOf(await explain(error, context)).document.error;
+    context.progress.warn(`Addresses of catalog entries, if there are any, are left out. ${message}. ${hint}`);
+    return {};
+  }
 }
 
 function guessShell(path: string | undefined): string {

@@ -3,6 +3,7 @@ import { referenceSecrets } from '../../apps/definitions/secret-references.ts';
 import { type Job, type JobOptions, jobDefaults, runJob } from '../../apps/job.ts';
 import { describeAbsent } from '../../apps/troubles/text.ts';
 import { askLostNodes } from '../../cluster/status.ts';
+import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, mesosAt } from '../../operations/destination.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
@@ -34,6 +35,7 @@ export async function run(context: Context<'job'>): Promise<number> {
     mem: context.options.mem ?? jobDefaults.mem,
   };
   const written = { stdout: '', stderr: '' };
+  let lastErrors = '';
   const options: JobOptions = {
     placeWithinMs: (context.options.timeout ?? defaultTimeoutSeconds) * 1000,
     signal: context.signal,
@@ -43,6 +45,7 @@ export async function run(context: Context<'job'>): Promise<number> {
     },
     onStart: (id, host) => context.progress.detail(`${id} on ${host}`),
     onOutput(text, stream) {
+      if (stream === 'stderr') lastErrors = (lastErrors + text).slice(-keptCharacters);
       if (context.output.json) written[stream] += text;
       else process[stream].write(textFor(process[stream], text, context.output.color));
     },
@@ -56,6 +59,9 @@ export async function run(context: Context<'job'>): Promise<number> {
       throw new DevclusterError(kind, code, message, { hint: `${down}.\n${hint}`, details, cause: error });
     }),
   );
+  const runtime = exitCode !== 0 && image === undefined && destination.cluster?.plan.runtime;
+  const advice = runtime && jobAdvice(command, lastErrors, runtime, context.cwd);
+  if (advice) context.progress.note(advice);
   context.output.result({ task: taskId, exitCode, ...written }, '');
   return exitCode;
 }
@@ -65,6 +71,9 @@ async function whatIsDown({ cluster }: Destination): Promise<string> {
   const names = cluster ? [...(await askLostNodes(cluster)(true))] : [];
   return names.length > 0 ? describeAbsent(names) : '';
 }
+
+/** Enough of a job's error output for a message with its stack trace. */
+const keptCharacters = 8000;
 
 /** The help of `job` states it. */
 const defaultTimeoutSeconds = 120;

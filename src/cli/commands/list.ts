@@ -7,9 +7,9 @@ import { formatTable } from '../terminal/table.ts';
 export async function run(context: Context<'list'>): Promise<void> {
   const clusters = await listClusters(clusterContext(context));
   const { style } = context.output;
-  const rows = clusters.map(({ name, state, runtime, engine, nodes }) => [
+  const rows = clusters.map(({ name, state, dataKept, runtime, engine, nodes }) => [
     name,
-    state,
+    dataKept ? `${state}, data kept` : state,
     String(nodes ?? '–'),
     runtime ?? '–',
     engine ?? '–',

@@ -1,4 +1,6 @@
 import { askTroubles } from '../../apps/troubles/ask.ts';
+import type { Trouble } from '../../apps/troubles/trouble.ts';
+import { clientsOf } from '../../cluster/clients.ts';
 import { accessNotesOf, describe, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { Deployed } from '../../operations/deploy/deploy.ts';
@@ -12,7 +14,7 @@ import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { settingValues } from '../setting-options.ts';
 import type { Style } from '../spec.ts';
-import { formatAccessNotes, formatEndpoints } from '../status/text.ts';
+import { formatAccessNotes, formatEndpoints, formatTroubles } from '../status/text.ts';
 import { formatList } from '../terminal/table.ts';
 
 /** `up` */
@@ -29,9 +31,19 @@ export async function run(context: Context<'up'>): Promise<number> {
   const document = output.json
     ? await describe(result.record, result.runtime, { ready: true, troubles: askTroubles })
     : undefined;
-  output.result(document, output.json ? '' : summary(result, deployed, output.style));
+  output.result(document, output.json ? '' : summary(result, deployed, await waitingApps(result), output.style));
   trace('done');
   return deployed.some((each) => 'state' in each && each.state === 'failed') ? exitCodes.deployment : exitCodes.ok;
+}
+
+/** Why apps that the cluster had before don't run. While none waits for a launch, this takes one request. */
+async function waitingApps({ record: { plan }, outcome }: UpResult): Promise<Trouble[]> {
+  if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
+  const { marathon, mesos } = clientsOf(plan);
+  const queue = await marathon.queue().catch(() => []);
+  const troubles = queue.length > 0 ? await askTroubles(marathon, mesos, plan).catch(() => []) : [];
+  // On nodes that have just started, all apps are starting.
+  return troubles.filter(({ kind }) => kind !== 'starting' || outcome === 'unchanged');
 }
 
 /** Whose programs run, and how to try the others: beside this cluster, so that its data stays. */
@@ -54,7 +66,7 @@ function nextStep(outcome: UpResult['outcome'], app: string | undefined): string
   return outcome === 'created' ? '  devcluster samples deploy' : '  devcluster logs -f';
 }
 
-function summary(result: UpResult, deployed: readonly Deployed[], style: Style): string {
+function summary(result: UpResult, deployed: readonly Deployed[], troubles: readonly Trouble[], style: Style): string {
   const { record, runtime, leaders, outcome, seconds } = result;
   // A new cluster's choice was explained when it was made.
   const explained = outcome === 'created' && record.config.engine === 'auto';
@@ -72,6 +84,7 @@ function summary(result: UpResult, deployed: readonly Deployed[], style: Style):
     formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style),
     ...formatAccessNotes(accessNotesOf(record, runtime), style),
     ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
+    ...(troubles.length > 0 ? ['', ...formatTroubles(troubles, style)] : []),
     '',
     'Try next:',
     ...(present.includes('console') ? ['  devcluster open'] : []),

@@ -1,12 +1,18 @@
-import type { AppTrouble, NodeReport, StatusDocument } from '../../cluster/status.ts';
+import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
+import type { AppTrouble, NodeReport } from '../../cluster/status.ts';
+import type { ShownStatus } from './disk.ts';
 
 /** The differences between two statuses of a cluster, as short sentences. */
-export function statusChanges(before: StatusDocument, after: StatusDocument): string[] {
+export function statusChanges(before: ShownStatus, after: ShownStatus): string[] {
   const changes: string[] = [];
   const compare = (what: string, old: string | number | null | undefined, now: string | number | null | undefined) => {
     if (old !== now) changes.push(`${what}: ${old ?? 'none'} → ${now ?? 'none'}`);
   };
   compare(`cluster ${after.name}`, before.state, after.state);
+  const { fullDisk, outage } = after;
+  if (fullDisk && !before.fullDisk) changes.push(`${describeFullDisk(fullDisk)}. ${fullDiskHint(fullDisk)}`);
+  if (!fullDisk && before.fullDisk) changes.push('The disk is no longer full');
+  if (outage && outage.message !== before.outage?.message) changes.push(`${outage.message}. ${outage.hint}`);
   const nodes = new Map(before.nodes.map((node) => [node.name, node]));
   for (const node of after.nodes) changes.push(...nodeChanges(nodes.get(node.name), node));
   for (const { name } of before.nodes)

@@ -1,9 +1,11 @@
-import type { AppTrouble, Endpoints, NodeReport, StatusDocument } from '../../cluster/status.ts';
+import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
+import type { AppTrouble, Endpoints, NodeReport } from '../../cluster/status.ts';
 import { type Component, components, componentTable, elected, portsOf, portTable } from '../../protocols/components.ts';
 import type { Style } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
+import type { ShownStatus } from './disk.ts';
 
-export function formatStatus(status: StatusDocument, style: Style): string {
+export function formatStatus(status: ShownStatus, style: Style): string {
   if (status.state === 'absent') return `There is no cluster '${status.name}'. Create it with \`devcluster up\`.`;
   const kind = [status.runtime, status.engine].filter(Boolean).join(', ');
   const lines = [`${style.bold(status.name)}  ${colored(status.state, style)}  ${style.dim(kind)}`, ''];
@@ -49,6 +51,7 @@ export function formatStatus(status: StatusDocument, style: Style): string {
       : [];
   const troubles = formatTroubles(status.troubles ?? [], style);
   const remarks = [
+    ...formatCauses(status, style),
     ...status.nodes.flatMap((node) => formatFailure(node, style)),
     ...unhealthy,
     ...closed,
@@ -58,6 +61,12 @@ export function formatStatus(status: StatusDocument, style: Style): string {
   ];
   if (remarks.length > 0) lines.push('', ...remarks);
   return lines.join('\n');
+}
+
+/** What the other remarks follow from. */
+function formatCauses({ fullDisk, outage }: ShownStatus, style: Style): string[] {
+  const disk = fullDisk && { message: describeFullDisk(fullDisk), hint: fullDiskHint(fullDisk) };
+  return [disk, outage].flatMap((cause) => (cause ? [`${style.red('✖')} ${cause.message}`, `  ${cause.hint}`] : []));
 }
 
 function formatFailure({ name, failure }: NodeReport, style: Style): string[] {

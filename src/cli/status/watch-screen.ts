@@ -1,13 +1,14 @@
-import type { AppTrouble, StatusDocument } from '../../cluster/status.ts';
+import type { AppTrouble } from '../../cluster/status.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Style } from '../spec.ts';
 import { foldLine } from '../terminal/fold.ts';
 import { formatTable } from '../terminal/table.ts';
+import type { ShownStatus } from './disk.ts';
 import { formatStatus, formatTrouble } from './text.ts';
 
 /** What the screen shows at a time. */
 export interface View {
-  status: StatusDocument;
+  status: ShownStatus;
   /** Undefined if they are unknown. */
   apps: readonly AppInfo[] | undefined;
 }

@@ -1,6 +1,6 @@
 import { askMarathon, evidenceOf } from '../../apps/troubles/ask.ts';
 import { findTroubles } from '../../apps/troubles/trouble.ts';
-import { clusterStatus, type StatusDocument } from '../../cluster/status.ts';
+import { clusterStatus } from '../../cluster/status.ts';
 import { removedError } from '../../operations/removed-cluster.ts';
 import type { QueueItem } from '../../protocols/marathon/types.ts';
 import { exitCodes } from '../../support/errors.ts';
@@ -10,6 +10,7 @@ import { type CliCluster, clusterContext, openCluster } from '../open-cluster.ts
 import type { CommandContext } from '../spec.ts';
 import { textFor } from '../terminal/style.ts';
 import { statusChanges } from './changes.ts';
+import { type ShownStatus, withDisk } from './disk.ts';
 import { formatStatus } from './text.ts';
 import { screenOf, type View } from './watch-screen.ts';
 
@@ -48,7 +49,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
       throw removedError(name);
     }
     existed = status.state !== 'absent';
-    show({ status, apps });
+    show({ status: await withDisk(context, status), apps });
     await nextNews();
   }
   return exitCodes.interrupted;
@@ -60,7 +61,7 @@ function calm(delay: QueueItem['delay']): QueueItem['delay'] {
 
 /** Prints a line for each change, or a document. */
 function createLines({ output }: CommandContext): (view: View) => void {
-  let last: StatusDocument | undefined;
+  let last: ShownStatus | undefined;
   return ({ status }) => {
     if (last && JSON.stringify(last) === JSON.stringify(status)) return;
     if (output.json) output.event(status, '');

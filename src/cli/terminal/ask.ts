@@ -30,9 +30,14 @@ export async function ask<T>(
 export async function confirm(context: CommandContext, question: string, what: readonly string[] = []): Promise<void> {
   if (context.globals.yes) return;
   if (!canAsk(context))
-    throw new DevclusterError('usage', 'NEEDS_CONSENT', `${[...what, question].join('\n')} There is no terminal`, {
-      hint: 'Repeat the command with --yes.',
-    });
+    throw new DevclusterError(
+      'usage',
+      'NEEDS_CONSENT',
+      [...what, `Can't ask without a terminal: ${question}`].join('\n'),
+      {
+        hint: 'Repeat the command with --yes.',
+      },
+    );
   for (const line of what) context.progress.note(line);
   const yes = await ask((prompts, on) =>
     prompts.confirm({ message: terminalText(question, false), default: false }, on),

@@ -7,7 +7,7 @@ import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, DeploymentInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { keepEqual, withChanges } from '../model/changes.ts';
-import type { Happening } from '../model/cluster.ts';
+import { absentAgents, type Happening } from '../model/cluster.ts';
 import { findPlaceIn, foreseeApp, foreseePod, placeOf } from '../model/places.ts';
 import { joinStale, type Stale } from '../model/staleness.ts';
 import { type MesosTask, placeOfTask } from '../model/tasks.ts';
@@ -233,6 +233,7 @@ async function findAll(answers: Answers): Promise<Map<string, FoundTrouble>> {
     lines,
     nodes: async () => roomOf(agents.peek() ?? (await readAgents())),
     ends: () => readEnds(appList.flatMap(({ tasks = [] }) => tasks.map(({ id }) => id)).join()).catch(knownEnds),
+    absent: async () => absentAgents(cluster.peek()),
     nodeAt: (host: string) => findPlace.peek()(host)?.name,
   };
   const current = await findTroubles({ ...answers, apps: appList, pods: podList }, evidence);

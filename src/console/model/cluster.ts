@@ -1,4 +1,5 @@
 import type { ConsoleCluster, ConsoleNode } from '../../protocols/console.ts';
+import { findOutage, type Outage } from '../../protocols/outage.ts';
 import { isSilent, placeOf } from './places.ts';
 
 /** A change of the cluster that the user should see. */
@@ -47,6 +48,30 @@ const stateTexts: Readonly<Record<string, string>> = {
   paused: 'is paused',
   partitioned: 'is cut off from the others',
 };
+
+/** What is down, with commands that name the cluster. */
+export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outage | undefined {
+  if (target !== undefined) return undefined;
+  const outage = findOutage(
+    nodes.map(({ name, state, services }) => ({
+      name,
+      state: state ?? (isSilent({ services }) ? 'unreachable' : 'running'),
+      services: services.map(({ component, state }) => ({
+        component,
+        // These two also fail to answer while they wait for an election.
+        isStopped: state === 'down' && component !== 'zookeeper' && component !== 'marathon',
+      })),
+    })),
+  );
+  return outage && { ...outage, hint: outage.hint.replaceAll('`devcluster ', `\`devcluster -c ${cluster} `) };
+}
+
+/** The nodes and agents that are down, and whether no other has an agent. */
+export function absentAgents(cluster: ConsoleCluster | undefined): { names: string[]; isAll: boolean } {
+  const { down = [] } = (cluster && outageOf(cluster)) ?? {};
+  const names = down.filter((name) => !name.includes('/') || name.endsWith('/mesos-agent'));
+  return { names, isAll: names.length > 0 && names.length === cluster?.nodes.length };
+}
 
 /** The node whose console has this origin. Its address in the cluster may be another one. */
 export function nodeServing({ nodes }: ConsoleCluster, origin: string): ConsoleNode | undefined {

@@ -6,6 +6,7 @@ import { go, query, route, setQuery } from '../data/router.ts';
 import { cluster, loaded, troubles, workloads } from '../data/store.ts';
 import { type Filter, healths, isFiltered, matches, offeredLabels, type Row, rowsOf } from '../model/app-list.ts';
 import { formatCpus, formatMemory, plural } from '../model/format.ts';
+import { placeOf } from '../model/places.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type Condition, conditions, type Workload } from '../model/workloads.ts';
 import { Loading } from '../parts/loading.tsx';
@@ -63,10 +64,12 @@ export function AppsPage({ group }: { group: string }) {
 function Summary() {
   const all = workloads.value;
   const running = all.reduce((sum, { running: each }) => sum + each, 0);
-  const nodes = cluster.value?.nodes.length ?? 0;
+  const nodes = cluster.value?.nodes ?? [];
+  const up = nodes.filter((node) => !placeOf(node).down).length;
+  const where = ` on ${up < nodes.length ? `${up} of ` : ''}${plural(nodes.length, 'node')}`;
   return (
     <span class="soft">
-      {plural(all.length, 'app')}, {plural(running, 'instance')} running{nodes > 0 && ` on ${plural(nodes, 'node')}`}
+      {plural(all.length, 'app')}, {plural(running, 'instance')} running{nodes.length > 0 && where}
     </span>
   );
 }

@@ -4,7 +4,7 @@ import { secondsLeft } from '../model/workloads.ts';
 import { now } from './time.tsx';
 
 /** A sentence in which backticks mark the output of programs. */
-function Sentence({ text }: { text: string }) {
+export function Sentence({ text }: { text: string }) {
   return <>{text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
 }
 

@@ -2,6 +2,7 @@ import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { shellWord } from '../../support/shell-word.ts';
 
 /** Messages of interpreters, launchers and shells about a file that doesn't exist where they start. */
 const missingFile = new RegExp(
@@ -15,12 +16,41 @@ const missingFile = new RegExp(
 const missingProgram = /: not found|no such program/i;
 const closedFolder = /EACCES|permission denied/i;
 
-const advice = {
+const adviceFor = (cluster: string) => ({
   user: "The app's user can't pass the folders above its sandbox, which are only root's, so absolute paths fail there. Copy what it needs: `d=$(mktemp -d) && cp -R . $d && cd $d && …`.",
   process: 'Tasks start in an empty folder; `cd {{folder}} && …` runs a command beside its definition.',
   docker:
-    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20" }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or make the cluster with `devcluster up --runtime process`.',
-};
+    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or use a cluster of local processes beside this one: ' +
+    `\`devcluster -c ${besideName(cluster)} up --runtime process\`.`,
+});
+
+/** An existing cluster can't change its runtime. Names have at most 31 characters. */
+function besideName(cluster: string): string {
+  return `${cluster.slice(0, 23)}-process`;
+}
+
+function lacksFiles(output: string, runtime: ClusterPlan['runtime']): boolean {
+  return missingFile.test(output) || (runtime === 'docker' && missingProgram.test(output));
+}
+
+/**
+ * Advice for a failed job without an image, if it lacks something that only the user's own folder has.
+ * @param output the end of what it wrote
+ */
+export function jobAdvice(
+  command: readonly string[],
+  output: string,
+  runtime: ClusterPlan['runtime'],
+  folder: string,
+): string | undefined {
+  if (!lacksFiles(output, runtime)) return undefined;
+  const line = command.map(shellWord).join(' ');
+  if (runtime === 'docker')
+    return `Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
+  if (command.some((word) => word.includes(folder))) return undefined;
+  const here = shellWord(`cd ${shellWord(folder)} && exec ${line}`);
+  return `Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
+}
 
 /**
  * Adds advice to a deployment's error if a command lacks something that only the user's own folder has.
@@ -29,13 +59,13 @@ const advice = {
 export async function withStartAdvice(
   error: DevclusterError & { details: FailedDeployment },
   marathon: Pick<MarathonClient, 'app'>,
-  runtime: ClusterPlan['runtime'],
+  { name, runtime }: Pick<ClusterPlan, 'name' | 'runtime'>,
   isRoots = process.getuid?.() === 0,
 ): Promise<DevclusterError> {
   for (const trouble of error.details.troubles) {
     if (trouble.kind !== 'ended') continue;
     const output = trouble.lines.join('\n');
-    const lacksFile = missingFile.test(output) || (runtime === 'docker' && missingProgram.test(output));
+    const lacksFile = lacksFiles(output, runtime);
     const isClosed = runtime === 'process' && isRoots && closedFolder.test(output);
     if (!lacksFile && !isClosed) continue;
     const app = await marathon.app(trouble.app).catch(() => undefined);
@@ -43,7 +73,7 @@ export async function withStartAdvice(
     const topic = isClosed && app?.user ? 'user' : lacksFile && runtime;
     if (!app?.cmd || app.container?.docker || isInPlace || !topic) continue;
     const { kind, code, message, details } = error;
-    const hint = [advice[topic], error.hint].filter(Boolean).join('\n');
+    const hint = [adviceFor(name)[topic], error.hint].filter(Boolean).join('\n');
     return new DevclusterError(kind, code, message, { hint, details, cause: error });
   }
   return error;

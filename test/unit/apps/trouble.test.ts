@@ -45,6 +45,26 @@ describe('why an app is not running', () => {
     });
   });
 
+  it('is a lack of room, not its role, if a full cluster was last offered to another role', async () => {
+    const queued = recorded.queue.find((item) => 'app' in item && item.app.id === '/shop/db')!;
+    const rejectSummaryLastOffers: DeclinedOfferStep[] = [{ reason: 'UnfulfilledRole', declined: 3, processed: 3 }];
+    const processedOffersSummary = { ...queued.processedOffersSummary, rejectSummaryLastOffers };
+    const answers = { ...only('/shop/db', { cpus: 1, mem: 16 }), queue: [{ ...queued, processedOffersSummary }] };
+    const full = async (): Promise<Room[]> => [{ total: { cpus: 4, mem: 1024 }, free: { cpus: 0, mem: 512 } }];
+    const [db] = await findTroubles(answers, { lines, nodes: full });
+    expect(db).toMatchObject({ sentence: 'waits: needs 1 cpus, no node has more than 0 free', hopeless: false });
+  });
+
+  it('names the missing hostPort of an app in a named network', async () => {
+    const sentenceWith = async (mapping: object) => {
+      const container = { portMappings: [{ containerPort: 80, ...mapping }] };
+      const changes = { networks: [{ mode: 'container', name: 'shop' }], container } as Partial<AppInfo>;
+      return (await find(only('/young', changes)))[0]!.sentence;
+    };
+    expect(await sentenceWith({})).toContain('may not reach the network shop: give the port mapping `"hostPort": 0`');
+    expect(await sentenceWith({ hostPort: 0 })).not.toContain('hostPort');
+  });
+
   it('is told by the answer to its health check while Marathon ignores that', async () => {
     const asked: object[] = [];
     const faultOf = async (check: object) => {

@@ -200,7 +200,45 @@ describe('victims', () => {
     const lost = makeInstance({ condition: 'Unreachable', activeSince: at(1) });
     const waiting = makeInstance({ condition: 'Scheduled' });
     const sorted = [run, waiting, start, lost, stage].sort(compareVictims('YOUNGEST_FIRST'));
-    expect(idsOf(sorted)).toEqual(idsOf([lost, stage, start, run, waiting]));
+    expect(idsOf(sorted)).toEqual(idsOf([waiting, lost, stage, start, run]));
+  });
+
+  describe('of an app with volumes', () => {
+    const reservation = { volumes: [] };
+    const task = (launch: number) => ({
+      id: `app.instance-0a1b2c3d-0000-1000-8000-000000000001._app.${launch}`,
+      hostPorts: [],
+      ipAddresses: [],
+      stagedAt: at(1),
+    });
+    const unused = [
+      makeInstance({ condition: 'Scheduled' }),
+      makeInstance({ condition: 'Scheduled', reservation }),
+      makeInstance({ condition: 'Provisioned', reservation, task: task(1) }),
+    ];
+
+    it.each([
+      ['runs', { condition: 'Running', task: task(1) }],
+      ['waits for its restart', { condition: 'Scheduled', task: { ...task(1), startedAt: at(2) } }],
+      ['is being launched again', { condition: 'Provisioned', task: task(2) }],
+    ] as const)('are those that never ran, not the database that %s', (_, fields) => {
+      const database = makeInstance({ ...fields, reservation });
+      expect(idsOf(selectVictims([database, ...unused], 1, [], 'OLDEST_FIRST', []))).toEqual(idsOf(unused));
+    });
+
+    it('are those with new volumes before a database that restarts', () => {
+      const database = makeInstance({ condition: 'Scheduled', reservation, task: task(2) });
+      const fresh = age(5, { reservation });
+      expect(selectVictims([database, fresh], 1, [], 'YOUNGEST_FIRST', [])).toEqual([fresh]);
+    });
+  });
+
+  it('are waiting ones even if the groups are uneven', () => {
+    const waiting = makeInstance({ condition: 'Scheduled' });
+    const running = [1, 2, 3].map((seconds) => age(seconds, { placement: rack('a') }));
+    expect(selectVictims([...running, waiting], 3, [], 'YOUNGEST_FIRST', [['rack', 'GROUP_BY', '2']])).toEqual([
+      waiting,
+    ]);
   });
 
   it('begin with those that were named, even if more than asked for', () => {

@@ -55,6 +55,9 @@ export function noteOfferRefused(
   record.lastUnusedAt = now;
   const first = reasons[0] ?? 'DeclinedScarceResources';
   record.refusals[first] = (record.refusals[first] ?? 0) + 1;
+  // An agent is offered to each role in turn. Only the offer to the app's own role tells what the agent lacks.
+  const isForOthers = first === 'UnfulfilledRole' && offer.allocation_info?.role !== marathon.specs.get(appId)?.role;
+  if (isForOthers && record.lastOffers.has(offer.agent_id.value)) return;
   record.lastOffers.set(offer.agent_id.value, unusedOffer(offer, reasons, now));
 }
 

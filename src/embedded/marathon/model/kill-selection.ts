@@ -1,13 +1,34 @@
 import type { Constraint, KillSelection, Timestamp } from '../../../protocols/marathon/types.ts';
 import { selectToKeepEven } from './constraints.ts';
-import type { Condition, Instance } from './instance.ts';
+import { parseTaskId } from './ids.ts';
+import { type Condition, type Instance, tasksOf } from './instance.ts';
 
 /**
  * Selects the instances to kill when an app has too many. Source: core/deployment/ScalingProposition.scala of Marathon.
+ * Upstream kills waiting instances last, and so may keep one that never started instead of all that run. Here they go
+ * first, unless they have data.
  */
 
-const weights: Partial<Record<Condition, number>> = { Unreachable: 1, Staging: 2, Starting: 3, Running: 4 };
-const weight = (condition: Condition) => weights[condition] ?? 5;
+const weights: Partial<Record<Condition, number>> = {
+  Scheduled: 0,
+  Unreachable: 1,
+  Provisioned: 1.5,
+  Staging: 2,
+  Starting: 3,
+  Running: 4,
+};
+const lastWeight = 5;
+
+function weight(instance: Instance): number {
+  return waitsWithData(instance) ? lastWeight : (weights[instance.condition] ?? lastWeight);
+}
+
+/** Whether it waits for a launch on a persistent volume that an earlier task has used, as a restarting database does. */
+function waitsWithData(instance: Instance): boolean {
+  const { condition, reservation } = instance;
+  if (!reservation || (condition !== 'Scheduled' && condition !== 'Provisioned')) return false;
+  return tasksOf(instance).some(({ id, startedAt }) => startedAt || (parseTaskId(id)?.incarnation ?? 1) > 1);
+}
 
 /**
  * The time that orders instances in the same condition: when they were staged, changed to it, or first seen running.
@@ -21,7 +42,7 @@ function ageOf({ condition, task, since, activeSince }: Instance): Timestamp | u
 /** Orders instances by which is killed first. */
 export function compareVictims(selection: KillSelection): (a: Instance, b: Instance) => number {
   return (a, b) => {
-    const byCondition = weight(a.condition) - weight(b.condition);
+    const byCondition = weight(a) - weight(b);
     if (byCondition !== 0) return byCondition;
     const [first, second] = [ageOf(a), ageOf(b)];
     if (first === second) return a.id < b.id ? -1 : 1;
@@ -34,7 +55,7 @@ export function compareVictims(selection: KillSelection): (a: Instance, b: Insta
 
 /**
  * The instances to kill, in order, so that `keep` remain: the sentenced ones (all of them, even if those are too many),
- * then those that keep GROUP_BY even, then by condition and age.
+ * then those that wait for an offer without data, then those that keep GROUP_BY even, then by condition and age.
  */
 export function selectVictims(
   instances: readonly Instance[],
@@ -50,7 +71,9 @@ export function selectVictims(
   if (count === first.length) return first;
   // Candidates are tried in the usual order, so that keeping groups even changes it as little as possible.
   const ordered = [...others].sort(compareVictims(selection));
-  const uneven = selectToKeepEven(constraints, ordered, Math.min(others.length, count - first.length));
+  const waiting = ordered.filter((instance) => weight(instance) === weights.Scheduled);
+  const placed = ordered.slice(waiting.length);
+  const uneven = selectToKeepEven(constraints, placed, count - first.length - waiting.length);
   const chosen = new Set(uneven.map(({ id }) => id));
-  return [...first, ...uneven, ...ordered.filter(({ id }) => !chosen.has(id))].slice(0, count);
+  return [...first, ...waiting, ...uneven, ...placed.filter(({ id }) => !chosen.has(id))].slice(0, count);
 }

@@ -1,0 +1,55 @@
+import { DevclusterError } from '../support/errors.ts';
+import { shellWord } from '../support/shell-word.ts';
+import { globalOptions } from './parse.ts';
+import type { CommandSpec } from './spec.ts';
+
+/**
+ * Explains an error that comes from a missing `--`: in `exec /web bash -c ls`, `-c` names a cluster. Such lines can't be
+ * refused beforehand, since `exec /web ls -c shop` is valid.
+ * @returns the error with the corrected line as its hint; undefined if it has another cause
+ */
+export function withMissingSeparator(
+  error: unknown,
+  argv: readonly string[],
+  commands: readonly CommandSpec[],
+): DevclusterError | undefined {
+  if (!(error instanceof DevclusterError)) return undefined;
+  const start = startOfCommand(argv, commands);
+  if (start === undefined) return undefined;
+  const taken = argv.slice(start).find((word) => isCausedBy(word, error));
+  if (taken === undefined) return undefined;
+  const line = [...argv.slice(0, start).map(shellWord), '--', ...argv.slice(start).map(shellWord)].join(' ');
+  return new DevclusterError(error.kind, error.code, error.message, {
+    hint: `${taken} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
+    details: error.details,
+    cause: error,
+  });
+}
+
+function isCausedBy(word: string, { code, message }: DevclusterError): boolean {
+  if (code === 'USAGE') return word.startsWith('-') && message.includes(`'${word}`);
+  const isAboutCluster = code === 'NO_SUCH_CLUSTER' || (code === 'CONFIG_INVALID' && message.startsWith('--cluster'));
+  return isAboutCluster && /^(-c|--cluster)/.test(word);
+}
+
+/** The index of the first word of the user's own command, unless `--` comes before it. */
+function startOfCommand(argv: readonly string[], commands: readonly CommandSpec[]): number | undefined {
+  let spec: CommandSpec | undefined;
+  let position = 0;
+  for (let i = 0; i < argv.length && argv[i] !== '--'; i++) {
+    const word = argv[i]!;
+    if (word.startsWith('-')) {
+      const option = [...globalOptions, ...(spec?.options ?? [])].find(({ flags }) =>
+        flags.split(/,? /).includes(word),
+      );
+      if (option?.flags.includes('<')) i++;
+    } else if (spec) {
+      const argument = spec.arguments?.[position++];
+      if (argument?.name === 'command' && argument.variadic) return i;
+    } else {
+      spec = commands.find(({ name }) => name === word);
+      if (!spec) return undefined;
+    }
+  }
+  return undefined;
+}

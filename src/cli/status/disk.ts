@@ -1,0 +1,15 @@
+import type { FullDisk } from '../../cluster/full-disk.ts';
+import type { StatusDocument } from '../../cluster/status.ts';
+import { findClusterDisk } from '../full-disk.ts';
+import type { CommandContext } from '../spec.ts';
+
+/** What `status` shows, once or with --watch. */
+export type ShownStatus = StatusDocument & { fullDisk?: FullDisk | undefined };
+
+/** Adds the cluster's disk to a status if it is full. */
+export async function withDisk(context: CommandContext, status: StatusDocument): Promise<ShownStatus> {
+  const { runtime, state, troubles = [] } = status;
+  // Docker needs a slow request to say where its disk is.
+  if (runtime === undefined || (runtime === 'docker' && state === 'running' && troubles.length === 0)) return status;
+  return { ...status, fullDisk: await findClusterDisk(context, runtime) };
+}

@@ -1,0 +1,86 @@
+import type { Component } from './components.ts';
+
+/** A node, as far as the command or the console knows it. */
+export interface NodeAvailability {
+  name: string;
+  /** `unreachable`: it doesn't answer, and the reason isn't known. */
+  state: 'running' | 'stopped' | 'failed' | 'paused' | 'partitioned' | 'unreachable';
+  services: readonly { component: Component; isStopped: boolean }[];
+}
+
+/** The nodes and services of a cluster that are down. */
+export interface Outage {
+  /** Names of nodes, and of services on other nodes: `node-2/mesos-agent`. */
+  down: string[];
+  /** Whether no master or no Marathon can lead until some of them are back. */
+  leaderless: boolean;
+  /** What is down, and what follows from that. */
+  message: string;
+  /** The commands that bring them back. */
+  hint: string;
+}
+
+/** The one diagnosis behind `status`, errors of commands and the console. Undefined if nothing is down. */
+export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefined {
+  const lost = nodes.filter(({ state }) => state !== 'running');
+  const stopped = nodes
+    .filter(({ state }) => state === 'running')
+    .flatMap(({ name, services }) => services.flatMap((each) => (each.isStopped ? `${name}/${each.component}` : [])));
+  if (lost.length + stopped.length === 0) return undefined;
+  const leaderless = whyLeaderless(nodes);
+  const noAgent = lacksAll(nodes, 'mesos-agent') ? 'No Mesos agent runs, so no task can start' : undefined;
+  const sentences = [
+    lost.length > 0 && `${lost.length} of ${nodes.length} nodes ${isOrAre(lost)} down: ${listed(lost.map(withState))}`,
+    stopped.length > 0 && `${listed(stopped)} ${isOrAre(stopped)} down`,
+    leaderless ?? noAgent,
+  ];
+  return {
+    down: [...lost.map(({ name }) => name), ...stopped],
+    leaderless: leaderless !== undefined,
+    message: sentences.filter(Boolean).join('. '),
+    hint: remedy(lost, stopped),
+  };
+}
+
+function countOf(nodes: readonly NodeAvailability[], wanted: Component): { all: number; up: number } {
+  const isUp = nodes.flatMap(({ state, services }) =>
+    services.filter(({ component }) => component === wanted).map(({ isStopped }) => state === 'running' && !isStopped),
+  );
+  return { all: isUp.length, up: isUp.filter(Boolean).length };
+}
+
+function lacksAll(nodes: readonly NodeAvailability[], component: Component): boolean {
+  const { all, up } = countOf(nodes, component);
+  return all > 0 && up === 0;
+}
+
+function whyLeaderless(nodes: readonly NodeAvailability[]): string | undefined {
+  const { all, up } = countOf(nodes, 'zookeeper');
+  const quorum = Math.floor(all / 2) + 1;
+  if (all > 0 && up < quorum)
+    return `ZooKeeper has no quorum (${quorum} of ${all} servers), so apps can't be listed or changed`;
+  const missing = (['mesos-master', 'marathon'] as const).find((component) => lacksAll(nodes, component));
+  return missing && `No ${missing === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
+}
+
+function remedy(lost: readonly NodeAvailability[], stopped: readonly string[]): string {
+  // `start` also resumes a paused node, but doesn't end a partition.
+  const toStart = [...lost.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)), ...stopped];
+  const toHeal = (wanted: NodeAvailability['state']) =>
+    lost.flatMap(({ name, state }) => (state === wanted ? `\`devcluster node heal ${name}\`` : []));
+  const start = toStart.length > 1 ? '`devcluster start`' : toStart.map((name) => `\`devcluster start ${name}\``);
+  const [sure, maybe] = [[start, toHeal('partitioned')].flat(), toHeal('unreachable')];
+  return `Run ${listed(sure)}${maybe.length > 0 ? `; after a partition, ${listed(maybe)}` : ''}.`;
+}
+
+function withState({ name, state }: NodeAvailability): string {
+  return `${name} (${state})`;
+}
+
+function isOrAre({ length }: readonly unknown[]): string {
+  return length === 1 ? 'is' : 'are';
+}
+
+function listed(words: readonly string[]): string {
+  return words.length > 1 ? `${words.slice(0, -1).join(', ')} and ${words.at(-1)}` : words.join('');
+}

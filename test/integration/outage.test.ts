@@ -1,0 +1,155 @@
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { launch, program } from '../support/chromium.mjs';
+import { skipped } from '../support/skipped.ts';
+import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
+
+/** A cluster that is full or lacks nodes: messages name the cause, and the commands in their hints help. */
+
+let place: Workplace;
+const soon = { timeout: 30_000, interval: 500 };
+
+beforeAll(async () => {
+  place = await createWorkplace();
+  await place.json('up', '--no-samples');
+});
+afterAll(() => place.close());
+
+async function define(name: string, definition: object): Promise<string> {
+  await writeFile(join(place.folder, name), JSON.stringify({ cmd: 'exec sleep 1000', mem: 16, ...definition }));
+  return name;
+}
+
+/** Runs the last command line in a message, as a shell would. */
+async function follow(message: string): Promise<Result> {
+  const [, line] = [...message.matchAll(/`\S*devcluster(?:\.js)? ([^`]+)`/g)].at(-1) ?? [];
+  expect(line, message).toBeDefined();
+  const options = { cwd: place.folder, env: place.environment };
+  return new Promise((resolve) =>
+    execFile('sh', ['-c', `"$0" "$1" ${line}`, process.execPath, bin], options, (error, stdout, stderr) =>
+      resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
+    ),
+  );
+}
+
+interface Listed {
+  id: string;
+  tasks: { id: string; node: string; state: string }[];
+}
+const tasksOf = async (app: string) => (await place.json<Listed[]>('apps')).find(({ id }) => id === app)?.tasks ?? [];
+
+it('a full cluster says so, and scaling down keeps an instance that runs', async () => {
+  await place.json('deploy', await define('s.json', { id: '/s', cpus: 4 }));
+  const [first] = await tasksOf('/s');
+  await place.run('scale', '/s', '60', '--timeout', '1');
+  await expect.poll(async () => (await place.run('up')).stdout, soon).toContain('/s: waits: no node has 4 cpus free');
+
+  const other = await define('other.json', { id: '/team/other', role: 'team', cpus: 4 });
+  const refused = await place.run('deploy', other, '--timeout', '2');
+  expect(refused.stderr).toMatch(/\/team\/other: waits: .*4 cpus.* free/);
+
+  await place.json('scale', '/s', '1');
+  expect(await tasksOf('/s')).toMatchObject([{ id: first!.id, state: 'TASK_RUNNING' }]);
+  await place.json('remove', '/team/other');
+  await place.json('remove', '/s');
+});
+
+it('a job that lacks the files of the folder is told how to get them', async () => {
+  await writeFile(join(place.folder, 'my server.js'), 'console.log("served")');
+  const failed = await place.run('job', 'run', '--', process.execPath, 'my server.js');
+  expect(failed).toMatchObject({ code: 1, stderr: expect.stringContaining('Jobs start in an empty folder') });
+  expect(await follow(failed.stderr)).toMatchObject({ code: 0, stdout: 'served\n' });
+});
+
+it.each([
+  [['sh', '-c', 'echo hi'], 2],
+  [['sh', '-c', 'true'], 5],
+  [['ls', '-l'], 2],
+])('exec of %j names the missing --', async (command, code) => {
+  const failed = await place.run('exec', 'node-1', ...command);
+  expect(failed).toMatchObject({ code, stderr: expect.stringContaining(`put -- before that`) });
+  expect((await follow(failed.stderr)).code).toBe(0);
+});
+
+it('env names the variable of an entry whose node is down', async () => {
+  const db = await define('db.json', {
+    id: '/catalog/db',
+    cpus: 0.1,
+    labels: { 'devcluster.catalog.url': 'db://db.catalog.marathon.mesos:5432' },
+    healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1 }],
+    container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
+  });
+  await place.json('deploy', db);
+  const [{ node } = { node: '' }] = await tasksOf('/catalog/db');
+  await place.json('stop', `${node}/mesos-agent`);
+  await expect.poll(async () => (await place.run('apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
+  const { stdout, stderr } = await place.run('env');
+  expect(stdout).not.toContain('DB_URL');
+  expect(stderr).toContain(`DB_URL is left out. /catalog/db: its data is on ${node}`);
+  expect((await follow(stderr)).code).toBe(0);
+  await expect.poll(async () => (await place.run('env')).stdout, soon).toContain('DB_URL=');
+});
+
+it('without a quorum, commands say which nodes are down', async () => {
+  const app = await define('late.json', { id: '/late', cpus: 0.1 });
+  for (const node of ['node-2', 'node-3']) await place.json('node', 'kill', node);
+  const cause = '2 of 3 nodes are down: node-2 (failed) and node-3 (failed). ZooKeeper has no quorum';
+  const [apps, deploy, status, env] = await Promise.all(
+    [['apps'], ['deploy', app], ['status'], ['env']].map((args) => place.run(...args)),
+  );
+  for (const failed of [apps!, deploy!]) {
+    expect(failed.stderr).toContain(cause);
+    expect(failed.stderr).not.toMatch(/ECONNREFUSED|: 50[23] /);
+  }
+  expect(status!.stdout).toContain(cause);
+  expect(env!.stderr).toContain(cause);
+  expect((await follow(apps!.stderr)).code).toBe(0);
+  await place.json('deploy', app);
+});
+
+it.skipIf(
+  skipped(program !== undefined, 'an outage in the console', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
+)('every page of the console says which nodes are down', async ({ onTestFinished }) => {
+  const browser = await launch(program);
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 1100, height: 500 } });
+  const { nodes } = await place.json<{ nodes: { services: { component: string; url: string }[] }[] }>('status');
+  const { url } = nodes[0]!.services.find(({ component }) => component === 'console')!;
+  const bar = page.getByRole('region', { name: 'Outage' });
+  await page.goto(url);
+  await page.getByText('running on 3 nodes').waitFor();
+  await place.json('node', 'kill', 'node-3');
+  await page.getByText('running on 2 of 3 nodes').waitFor();
+  expect(await bar.textContent()).toContain('1 of 3 nodes is down: node-3');
+  await page.screenshot({ path: '/tmp/w/truth-1.png' }); // TEMP
+
+  await place.json('node', 'kill', 'node-2');
+  for (const route of ['apps', 'deployments', 'nodes', 'frameworks']) {
+    await page.goto(`${url}/#/${route}`);
+    await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
+  }
+  await page.goto(`${url}/#/apps`);
+  await page.reload();
+  await page.waitForTimeout(4000);
+  await page.screenshot({ path: '/tmp/w/truth-2.png' }); // TEMP
+  expect((await follow(`\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
+  await bar.waitFor({ state: 'detached' });
+
+  await place.json('stop', 'mesos-agent');
+  await bar.getByText('No Mesos agent runs').waitFor();
+  await page.waitForTimeout(9000);
+  await page.screenshot({ path: '/tmp/w/truth-3.png' }); // TEMP
+  await place.json('start');
+});
+
+it('list says that data is kept, and a question without a terminal that it has none', async ({ onTestFinished }) => {
+  const other = await createWorkplace();
+  onTestFinished(() => other.close());
+  await other.json('up', '--no-samples', '--nodes', '1');
+  await other.json('down', '--keep-data');
+  expect((await other.run('list')).stdout).toContain('absent, data kept');
+  await writeFile(join(other.folder, 'devcluster.yml'), '');
+  expect((await other.run('init')).stderr).toMatch(/Can't ask without a terminal: .* Replace it\?\n/);
+});
