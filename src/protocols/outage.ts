@@ -58,7 +58,7 @@ function whyLeaderless(nodes: readonly NodeAvailability[]): string | undefined {
   const { all, up } = countOf(nodes, 'zookeeper');
   const quorum = Math.floor(all / 2) + 1;
   if (all > 0 && up < quorum)
-    return `ZooKeeper has no quorum (${quorum} of ${all} servers), so apps can't be listed or changed`;
+    return `ZooKeeper has no quorum (it needs ${quorum} of ${all} servers), so apps can't be listed or changed`;
   const missing = (['mesos-master', 'marathon'] as const).find((component) => lacksAll(nodes, component));
   return missing && `No ${missing === 'marathon' ? 'Marathon' : 'Mesos master'} runs`;
 }

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { launch, program } from '../support/chromium.mjs';
@@ -76,6 +76,7 @@ it.each([
 it('env names the variable of an entry whose node is down', async () => {
   const db = await define('db.json', {
     id: '/catalog/db',
+    role: 'catalog',
     cpus: 0.1,
     labels: { 'devcluster.catalog.url': 'db://db.catalog.marathon.mesos:5432' },
     healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1 }],
@@ -123,24 +124,17 @@ it.skipIf(
   await place.json('node', 'kill', 'node-3');
   await page.getByText('running on 2 of 3 nodes').waitFor();
   expect(await bar.textContent()).toContain('1 of 3 nodes is down: node-3');
-  await page.screenshot({ path: '/tmp/w/truth-1.png' }); // TEMP
 
   await place.json('node', 'kill', 'node-2');
   for (const route of ['apps', 'deployments', 'nodes', 'frameworks']) {
     await page.goto(`${url}/#/${route}`);
     await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
   }
-  await page.goto(`${url}/#/apps`);
-  await page.reload();
-  await page.waitForTimeout(4000);
-  await page.screenshot({ path: '/tmp/w/truth-2.png' }); // TEMP
   expect((await follow(`\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
   await bar.waitFor({ state: 'detached' });
 
   await place.json('stop', 'mesos-agent');
   await bar.getByText('No Mesos agent runs').waitFor();
-  await page.waitForTimeout(9000);
-  await page.screenshot({ path: '/tmp/w/truth-3.png' }); // TEMP
   await place.json('start');
 });
 
@@ -150,6 +144,6 @@ it('list says that data is kept, and a question without a terminal that it has n
   await other.json('up', '--no-samples', '--nodes', '1');
   await other.json('down', '--keep-data');
   expect((await other.run('list')).stdout).toContain('absent, data kept');
-  await writeFile(join(other.folder, 'devcluster.yml'), '');
-  expect((await other.run('init')).stderr).toMatch(/Can't ask without a terminal: .* Replace it\?\n/);
+  await rm(join(other.stateHome, 'devcluster', other.cluster, 'cluster.json'));
+  expect((await other.run('prune')).stderr).toMatch(/\nCan't ask without a terminal: Remove it\?\n/);
 });

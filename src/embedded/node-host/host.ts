@@ -20,7 +20,7 @@ import { type Controlled, type ControlServer, createControlServer } from './cont
 import { openSocket, socketReopener } from './control-socket.ts';
 import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { createLogFile, type LogFile } from './log-file.ts';
-import { endOtherProcesses } from './other-processes.ts';
+import { endOtherProcesses, noteStopOfTasks } from './other-processes.ts';
 import { programStart } from './program.ts';
 import { createReporter } from './status-file.ts';
 import { createLogStream, type LogStream } from './stream-log.ts';
@@ -128,6 +128,9 @@ export async function runHost(
       scope.defer(async () => {
         // The agent first: it would report the end of its tasks as failures.
         await host.supervisors.get('mesos-agent')?.stop();
+        await noteStopOfTasks(spec).catch((error: unknown) =>
+          log.warn('the stop of the tasks was not noted', { error }),
+        );
         await endOtherProcesses(clock);
       });
     if (spec.keepFresh.length > 0) scope.defer(clock.every(dayMs, () => refresh(spec.keepFresh)));

@@ -1,10 +1,21 @@
 import { readdirSync } from 'node:fs';
+import type { HostSpec } from '../../protocols/control.ts';
+import { noteStop } from '../../protocols/mesos/task-processes.ts';
 import type { Clock } from '../../support/clock.ts';
 import { readStat } from '../../support/process.ts';
 
 /** The time between SIGTERM and SIGKILL for a node's tasks when it is stopped. */
 const graceMs = 3_000;
 const lookMs = 20;
+
+/** Tells the node's next agent that its tasks were stopped: one that exits with 0 on SIGTERM hasn't ended by itself. */
+export async function noteStopOfTasks({ services }: Pick<HostSpec, 'services'>): Promise<void> {
+  const flag = '--work_dir=';
+  const workDir = services
+    .find(({ component }) => component === 'mesos-agent')
+    ?.argv.find((arg) => arg.startsWith(flag));
+  if (workDir) await noteStop(workDir.slice(flag.length));
+}
 
 /** Ends all processes of this PID namespace except the first: in a node's container they are its tasks. */
 export async function endOtherProcesses(clock: Clock): Promise<void> {

@@ -57,7 +57,11 @@ describe('why an app is not running', () => {
 
   it('names the missing hostPort of an app in a named network', async () => {
     const sentenceWith = async (mapping: object) => {
-      const container = { portMappings: [{ containerPort: 80, ...mapping }] };
+      const container = {
+        type: 'DOCKER',
+        volumes: [],
+        portMappings: [{ containerPort: 80, servicePort: 0, protocol: 'tcp', ...mapping }],
+      };
       const changes = { networks: [{ mode: 'container', name: 'shop' }], container } as Partial<AppInfo>;
       return (await find(only('/young', changes)))[0]!.sentence;
     };

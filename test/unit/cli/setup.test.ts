@@ -53,6 +53,9 @@ describe('a status that is watched', () => {
 
   it('tells what became different, and nothing else', () => {
     expect(statusChanges(status(), status())).toEqual([]);
+    const full = { ...status(), fullDisk: { path: '/state', lacks: 'space' } } as const;
+    expect(statusChanges(status(), full)).toEqual([expect.stringContaining('no space is left for /state')]);
+    expect(statusChanges(full, status())).toEqual(['The disk is no longer full']);
     expect(
       statusChanges(
         status(),

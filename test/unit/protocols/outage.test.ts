@@ -31,7 +31,7 @@ it.each([
 it.each([
   ['mesos-agent', false, 'No Mesos agent runs'],
   ['marathon', true, 'No Marathon runs'],
-  ['zookeeper', true, 'ZooKeeper has no quorum (2 of 3 servers)'],
+  ['zookeeper', true, 'ZooKeeper has no quorum (it needs 2 of 3 servers)'],
 ] as const)('says what follows if %s is stopped everywhere', (component, leaderless, text) => {
   expect(findOutage(nodes(['running', 'running', 'running'], component))).toMatchObject({
     leaderless,

@@ -46,9 +46,9 @@ export function dockerTask(tools: TaskTools, docker: DockerTools, spec: TaskSpec
       task.group = enterGroup(docker, spec, false);
       return follow(task, await startContainer(task, killed, onPrepared));
     },
-    async resume() {
+    async resume({ stopped }) {
       task.group = enterGroup(docker, spec, true);
-      return resume(task);
+      return resume(task, stopped);
     },
     ended: ended.promise,
     kill(graceMs) {
@@ -62,8 +62,11 @@ export function dockerTask(tools: TaskTools, docker: DockerTools, spec: TaskSpec
   };
 }
 
-/** Takes over a container that an earlier agent may have started. */
-async function resume(task: DockerTask): Promise<Started | undefined> {
+/**
+ * Takes over a container that an earlier agent may have started.
+ * @param stopped whether the node was stopped with its tasks
+ */
+async function resume(task: DockerTask, stopped: boolean): Promise<Started | undefined> {
   const { docker } = task;
   const found = await find(task).catch(() => undefined);
   if (!found) return undefined;
@@ -74,7 +77,8 @@ async function resume(task: DockerTask): Promise<Started | undefined> {
   }
   const { Running, OOMKilled, ExitCode, StartedAt } = info.State;
   const started = await follow(task, { id: info.Id, at: networkOfTask(task, joined), joined, sizes: startOf(info) });
-  const endedBy = Running || OOMKilled ? undefined : causeWhileAway({ status: ExitCode });
+  const cause = stopped ? 'node-stopped' : causeWhileAway({ status: ExitCode });
+  const endedBy = Running || OOMKilled ? undefined : cause;
   return { ...started, endedBy, runningForMs: Math.max(0, docker.clock.now() - Date.parse(StartedAt)) };
 }
 
