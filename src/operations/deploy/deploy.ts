@@ -92,7 +92,7 @@ export async function runDeployment(
     if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
     if (before) throw await rollBack(context, destination, error, before, limits);
-    throw cluster && !options.isLiteral ? await withStartAdvice(error, marathon, cluster.plan) : error;
+    throw cluster && !options.isLiteral ? await withStartAdvice(error, marathon, cluster.plan.runtime) : error;
   } finally {
     context.lastWords?.delete(goesOn);
   }

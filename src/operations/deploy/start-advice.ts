@@ -16,18 +16,12 @@ const missingFile = new RegExp(
 const missingProgram = /: not found|no such program/i;
 const closedFolder = /EACCES|permission denied/i;
 
-const adviceFor = (cluster: string) => ({
+const advice = {
   user: "The app's user can't pass the folders above its sandbox, which are only root's, so absolute paths fail there. Copy what it needs: `d=$(mktemp -d) && cp -R . $d && cd $d && …`.",
   process: 'Tasks start in an empty folder; `cd {{folder}} && …` runs a command beside its definition.',
   docker:
-    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or use a cluster of local processes beside this one: ' +
-    `\`devcluster -c ${besideName(cluster)} up --runtime process\`.`,
-});
-
-/** An existing cluster can't change its runtime. Names have at most 31 characters. */
-function besideName(cluster: string): string {
-  return `${cluster.slice(0, 23)}-process`;
-}
+    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or use a cluster of local processes beside this one: `devcluster -c processes up --runtime process`.',
+};
 
 function lacksFiles(output: string, runtime: ClusterPlan['runtime']): boolean {
   return missingFile.test(output) || (runtime === 'docker' && missingProgram.test(output));
@@ -59,7 +53,7 @@ export function jobAdvice(
 export async function withStartAdvice(
   error: DevclusterError & { details: FailedDeployment },
   marathon: Pick<MarathonClient, 'app'>,
-  { name, runtime }: Pick<ClusterPlan, 'name' | 'runtime'>,
+  runtime: ClusterPlan['runtime'],
   isRoots = process.getuid?.() === 0,
 ): Promise<DevclusterError> {
   for (const trouble of error.details.troubles) {
@@ -73,7 +67,7 @@ export async function withStartAdvice(
     const topic = isClosed && app?.user ? 'user' : lacksFile && runtime;
     if (!app?.cmd || app.container?.docker || isInPlace || !topic) continue;
     const { kind, code, message, details } = error;
-    const hint = [adviceFor(name)[topic], error.hint].filter(Boolean).join('\n');
+    const hint = [advice[topic], error.hint].filter(Boolean).join('\n');
     return new DevclusterError(kind, code, message, { hint, details, cause: error });
   }
   return error;

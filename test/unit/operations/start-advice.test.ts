@@ -13,17 +13,13 @@ it.each([
   ['process', "cd '/my shop' && npm start", 'npm error enoent ENOENT: no such file', undefined],
   ['process', 'nodee server.js', '/bin/sh: 1: nodee: not found', undefined],
   ['docker', 'python3 app.py', '/bin/sh: 1: python3: not found', '{{image}}'],
-  ['docker', 'npm start', '/bin/sh: 1: npm: not found', '`devcluster -c dev-process up --runtime process`'],
+  ['docker', 'npm start', '/bin/sh: 1: npm: not found', '`devcluster -c processes up --runtime process`'],
   ['docker', 'npm start', '/bin/sh: 1: npm: not found', '{ "key": "init", "value": "true" }'],
   ['docker', 'cd /home/anna/shop', "/bin/sh: 1: cd: can't cd to /home/anna/shop", '"hostPath": "{{folder}}"'],
 ] as const)('in a cluster of the runtime %s `%s` that says "%s" is advised: %s', async (runtime, cmd, line, advice) => {
   const details = { troubles: [{ app: '/shop', kind: 'ended', lines: [line] }] };
   const failed = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { hint: 'Mend it.', details });
-  const { hint } = await withStartAdvice(
-    failed as Failure,
-    { app: async () => ({ cmd }) as AppInfo },
-    { name: 'dev', runtime },
-  );
+  const { hint } = await withStartAdvice(failed as Failure, { app: async () => ({ cmd }) as AppInfo }, runtime);
   if (advice === undefined) expect(hint).toBe('Mend it.');
   else expect(hint).toMatch(/\nMend it\.$/);
   expect(hint).toContain(advice ?? '');
@@ -35,7 +31,7 @@ it('explains why an app with another user is refused access to its own sandbox',
   const failed = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { details }) as Failure;
   const hintFor = async (user?: string) => {
     const app = async () => ({ cmd: 'initdb -D data', ...(user ? { user } : {}) }) as AppInfo;
-    return (await withStartAdvice(failed, { app }, { name: 'dev', runtime: 'process' }, true)).hint;
+    return (await withStartAdvice(failed, { app }, 'process', true)).hint;
   };
   expect(await hintFor('nobody')).toContain('$(mktemp -d)');
   expect(await hintFor()).toBeUndefined();
