@@ -15,6 +15,7 @@ import { writeLicences } from './licences.mjs';
 import { rehearse } from './rehearsal.mjs';
 import { writeSbom } from './sbom.mjs';
 import { stubbedPackages } from './stubbed-packages.mjs';
+import { unmocked } from './unmocked.mjs';
 import { checkedModules, writeVersionCheck } from './version-check.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -44,7 +45,7 @@ try {
     buildCachedBundle({ entry: 'src/embedded/node-host/main.ts', name: 'node-host', dist: fresh, earlier: dist }),
     build({
       ...library,
-      ...checkedModules,
+      ...unmocked(checkedModules),
       entryPoints: {
         fixture: 'src/fixture/index.ts',
         vitest: 'src/fixture/vitest.ts',
@@ -67,7 +68,7 @@ try {
     }),
     // For test runners that load everything with `require`, as Jest does: one file, since chunks need ES modules.
     build({
-      ...library,
+      ...unmocked(library),
       stdin: {
         contents: `export * from './index.ts'; export * from './global-setup.ts';`,
         resolveDir: join(root, 'src/fixture'),
