@@ -10,10 +10,6 @@ describe('the app', function () {
     cluster = await startCluster({ nodes: 1 });
   });
   after(() => cluster?.stop());
-  afterEach(async function () {
-    if (this.currentTest.state === 'failed')
-      await cluster.report(`test-results/${this.currentTest.title}`, { failed: true });
-  });
 
   it('answers', async () => {
     await cluster.deploy({

@@ -10,11 +10,6 @@ test.beforeAll(async () => {
   cluster = await startCluster({ nodes: 1 });
 });
 test.afterAll(() => cluster?.stop());
-// biome-ignore lint/correctness/noEmptyPattern: Playwright requires a pattern for the fixtures
-test.afterEach(async ({}, testInfo) => {
-  if (testInfo.status !== testInfo.expectedStatus)
-    await cluster.report(testInfo.outputPath('devcluster'), { failed: true });
-});
 
 test('the app answers', async () => {
   await cluster.deploy({

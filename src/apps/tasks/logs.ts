@@ -77,6 +77,18 @@ export async function readTaskLogs(
   }
 }
 
+/** The last lines of one stream in a sandbox. */
+export async function lastLinesOfStream(
+  mesos: MesosClient,
+  sandbox: Sandbox,
+  stream: TaskLine['stream'],
+  tail: number,
+): Promise<string[]> {
+  const lines: string[] = [];
+  await createReader(mesos, sandbox, stream, { tail, since: undefined }, ({ text }) => lines.push(text)).read(true);
+  return lines;
+}
+
 /** In characters; longer lines are shown in pieces of this length. */
 const longestLine = 1 << 20;
 

@@ -1,8 +1,10 @@
 import { clientsOf } from '../../cluster/clients.ts';
+import { messageOf } from '../../support/errors.ts';
 import { terminalText } from '../../support/terminal-text.ts';
 import { keepCluster, keepsFailed } from '../temporary/keep.ts';
 import { createReportFolder, listReport } from './folders.ts';
-import { type ReportSubject, serviceLines, statusOf, writeReport } from './write.ts';
+import { lastOutput } from './last-output.ts';
+import { collectReport, type Report, type ReportSubject, serviceLines, statusOf, writeReport } from './write.ts';
 
 /** A test that failed. */
 export interface FailedTest {
@@ -14,7 +16,7 @@ export interface FailedTest {
   startedAt: number;
 }
 
-/** How many lines of services and tasks to print; the files have all. */
+/** How many warnings of services to print; the files have all. */
 const shownLines = 10;
 
 /**
@@ -24,16 +26,36 @@ const shownLines = 10;
  * @returns text for the test's output
  */
 export async function saveFailure(subject: ReportSubject, test: FailedTest, folder: string): Promise<string> {
-  const { record, env } = subject;
-  const own = await createReportFolder(folder, test.file, test.name);
-  const [written, lines] = await Promise.all([
-    writeReport(subject, own, test.startedAt),
-    describeFailure(subject, test),
-  ]);
-  await listReport(folder, test.file, written);
-  const head = `devcluster: the cluster '${record.name}' when '${test.name}' failed`;
+  const report = await collectFailure(subject, test);
+  const save = async () => {
+    const own = await createReportFolder(folder, test.file, test.name);
+    await listReport(folder, test.file, await writeReport(report, own));
+    return `full report: ${own}`;
+  };
+  const saved = await save().catch((error: unknown) => `the full report can't be written: ${messageOf(error)}`);
+  return concludeFailure(subject, test, report, saved);
+}
+
+/** The report about a failed test, with a summary. */
+export function collectFailure(subject: ReportSubject, test: FailedTest): Promise<Report> {
+  return collectReport(subject, test.startedAt, describeFailure(subject, test));
+}
+
+/**
+ * Keeps the cluster if DEVCLUSTER_KEEP=1.
+ * @param saved says where the report is
+ * @returns text for the test's output
+ */
+export async function concludeFailure(
+  { record, env }: ReportSubject,
+  test: FailedTest,
+  { summary, output }: Report,
+  saved: string,
+): Promise<string> {
+  const head = `devcluster: the cluster '${record.name}' when ${test.name ? `'${test.name}'` : 'a test'} failed`;
+  const lines = [...lastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
   const kept = keepsFailed(env) ? await keepCluster(record.name, env) : [];
-  return terminalText([head, ...lines, `  full report: ${own}`, ...kept].join('\n'), false);
+  return terminalText([head, ...summary, ...lines, ...kept].join('\n'), false);
 }
 
 async function describeFailure(subject: ReportSubject, test: FailedTest): Promise<string[]> {

@@ -2,9 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { storedValues } from '../../apps/secrets/store.ts';
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
-import { readTaskLogs } from '../../apps/tasks/logs.ts';
 import { askTroubles } from '../../apps/troubles/ask.ts';
-import type { MesosClient } from '../../clients/mesos.ts';
 import { clientsOf } from '../../cluster/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { readServiceLogs } from '../../cluster/service-logs.ts';
@@ -14,12 +12,14 @@ import { messageOf } from '../../support/errors.ts';
 import { redact } from '../../support/redact.ts';
 import type { Variables } from '../context.ts';
 import { secretStore } from '../secrets.ts';
+import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
+import { readTaskOutput, type TaskOutput } from './task-output.ts';
 
 /** The cluster, or the part of it, that a report is about. */
 export interface ReportSubject extends OpenCluster {
   /** The variables that the cluster was started with. */
   env: Variables;
-  /** The group whose tasks' output is included. */
+  /** The group whose tasks' output is included, besides that of the own apps. */
   group: string;
   /** Whether an app is included; those of other workers aren't. */
   isOwn(app: string): boolean;
@@ -27,49 +27,57 @@ export interface ReportSubject extends OpenCluster {
   calls: readonly object[];
 }
 
-/** The limit for all tasks together, so that a report is completed even if agents hang. */
-const tasksTimeoutMs = 5_000;
-/** How many of each task's last lines to include. */
-const taskLines = 500;
+/** Everything known about a cluster. Passwords and other secrets are removed, since CI publishes reports and logs. */
+export interface Report {
+  /** By name: `status.json`, `apps.json`, `history.json`, `tasks.log`, and `<node>.log` for each node's services. */
+  files: Record<string, string>;
+  output: TaskOutput[];
+  summary: string[];
+}
 
 /**
- * Writes everything known about a cluster: `status.json`, `apps.json`, `history.json`, `<node>.log` for each node's
- * services, and `tasks.log`. Errors are included: a report is made when something is broken. Passwords and other
- * secrets are removed, since CI publishes reports.
- * @returns the paths of the files
- * @param since only log lines of services since then, in milliseconds since 1970
+ * Errors are included: a report is made when something is broken.
+ * @param since only log lines of services, and output that resets have removed, since then; in milliseconds since 1970
+ * @param summary lines to print, from which the same secrets are removed
  */
-export async function writeReport(subject: ReportSubject, folder: string, since?: number): Promise<string[]> {
+export async function collectReport(
+  subject: ReportSubject,
+  since?: number,
+  summary: Promise<string[]> | string[] = [],
+): Promise<Report> {
   const { record, isOwn } = subject;
-  const { marathon, mesos } = clientsOf(record.plan);
-  await mkdir(folder, { recursive: true });
-  const find = async (name: string, make: () => Promise<unknown>) => ({
-    path: join(folder, name),
-    content: await make().catch((error: unknown) => `can't be read: ${messageOf(error)}\n`),
-  });
-  const apps = async () => (await marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
-  const [secrets, ...files] = await Promise.all([
+  const find = async (name: string, content: Promise<unknown>) =>
+    [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
+  const ownApps = async () => (await clientsOf(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
+  const nodeLog = async (name: string) =>
+    (await serviceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
+  const apps = ownApps();
+  const [secrets, tasks, lines, ...found] = await Promise.all([
     storedValues(secretStore(subject, record.name)),
-    find('status.json', () => statusOf(subject)),
+    outputOf(subject, apps, since),
+    summary,
+    find('status.json', statusOf(subject)),
     find('apps.json', apps),
-    find('history.json', async () => historyOf(subject)),
-    find('tasks.log', () => taskOutput(mesos, subject.group)),
-    ...record.plan.nodes.map(({ name }) =>
-      find(`${name}.log`, async () =>
-        (await serviceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join(''),
-      ),
-    ),
+    find('history.json', Promise.resolve(historyOf(subject))),
+    ...record.plan.nodes.map(({ name }) => find(`${name}.log`, nodeLog(name))),
   ]);
-  const contents = redact<unknown>(
-    files.map((file) => file.content),
-    secrets,
-  );
-  const write = ({ path }: { path: string }, i: number) => {
-    const { content } = contents[i]!;
-    return writeFile(path, typeof content === 'string' ? content : json(content));
+  const all = { tasks, lines, contents: found.map(([, content]) => content) };
+  const safe = redact([all], secrets)[0]!.content;
+  const files = found.map(([name], i) => [name, asText(safe.contents[i])]);
+  return {
+    files: { ...Object.fromEntries(files), 'tasks.log': tasksLog(safe.tasks) },
+    output: safe.tasks.output,
+    summary: safe.lines,
   };
-  await Promise.all(files.map(write));
-  return files.map(({ path }) => path).sort();
+}
+
+/** @returns the paths of the files */
+export async function writeReport({ files }: Report, folder: string): Promise<string[]> {
+  await mkdir(folder, { recursive: true });
+  await Promise.all(Object.entries(files).map(([name, text]) => writeFile(join(folder, name), text)));
+  return Object.keys(files)
+    .map((name) => join(folder, name))
+    .sort();
 }
 
 export function statusOf({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
@@ -101,32 +109,28 @@ function historyOf({ record, calls }: ReportSubject) {
   };
 }
 
-async function taskOutput(mesos: MesosClient, group: string): Promise<string> {
-  const { frameworks } = await mesos.state();
-  const tasks = frameworks
-    .flatMap((framework) => [...framework.tasks, ...framework.completed_tasks])
-    .filter(({ id }) => isTaskOf(id, group));
-  let text = '';
-  const reading = readTaskLogs(
-    mesos,
-    {
-      follow: false,
-      streams: ['stdout', 'stderr'],
-      signal: AbortSignal.timeout(tasksTimeoutMs),
-      tail: taskLines,
-      tasks: async () => tasks,
-    },
-    (line) => {
-      text += `${line.taskId}/${line.stream} ${line.text}\n`;
-    },
-  );
-  const late = new Promise<void>((resolve) => setTimeout(resolve, tasksTimeoutMs).unref());
-  await Promise.race([reading, late]).catch((error: unknown) => {
-    text += `incomplete: ${messageOf(error)}\n`;
-  });
-  return text;
+async function outputOf({ record, env, group }: ReportSubject, apps: Promise<{ id: string }[]>, since?: number) {
+  // The apps of a run's set-up are outside the worker's group.
+  const others = group === '/' ? [] : await apps.catch(() => []);
+  const [{ output, problems }, removed] = await Promise.all([
+    readTaskOutput(clientsOf(record.plan).mesos, [group, ...others.map(({ id }) => id)]),
+    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
+  ]);
+  const earlier = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
+  return {
+    output: [...earlier, ...output].sort((a, b) => a.writtenAt - b.writtenAt),
+    problems,
+    definitions: removed.map(({ definitions }) => definitions),
+  };
 }
 
-function json(document: unknown): string {
-  return `${JSON.stringify(document, undefined, 2)}\n`;
+function tasksLog({ output, problems }: { output: readonly TaskOutput[]; problems: readonly string[] }): string {
+  const lines = output.flatMap(({ taskId, stream, text }) =>
+    text.split('\n').map((line) => `${taskId}/${stream} ${line}\n`),
+  );
+  return [...lines, ...problems.map((problem) => `incomplete: ${problem}\n`)].join('');
+}
+
+function asText(content: unknown): string {
+  return typeof content === 'string' ? content : `${JSON.stringify(content, undefined, 2)}\n`;
 }

@@ -1,0 +1,71 @@
+import { withoutAgentLines } from '../../apps/tasks/files.ts';
+import type { TaskOutput } from './task-output.ts';
+
+/** Together about a screen. */
+const mostStreams = 6;
+const mostLines = 24;
+const longestLine = 200;
+
+interface Section extends TaskOutput {
+  app: string;
+  lines: string[];
+}
+
+/**
+ * The last lines that apps wrote, for the summary of a failed test: stderr first. If there are too many streams, those
+ * written during the test are preferred.
+ * @param output redacted already, since a secret that is cut isn't recognised
+ * @param startedAt the test's start, in milliseconds since 1970
+ */
+export function lastOutput(output: readonly TaskOutput[], startedAt: number): string[] {
+  const isOld = ({ writtenAt }: TaskOutput) => Number(writtenAt < startedAt);
+  const byStream = (a: TaskOutput, b: TaskOutput) => Number(b.stream === 'stderr') - Number(a.stream === 'stderr');
+  const all = output
+    .filter(({ endedAt = startedAt }) => endedAt >= startedAt)
+    .sort((a, b) => isOld(a) - isOld(b) || byStream(a, b) || b.writtenAt - a.writtenAt)
+    .map(sectionOf)
+    .filter(({ lines }) => lines.length > 0);
+  // Instances of an app, and its restarts, often write the same.
+  const distinct = firstOfEach(all, ({ app, stream, text }) => `${app} ${stream} ${text}`);
+  // An app with many instances doesn't displace other apps.
+  const ranked = new Set([...firstOfEach(distinct, ({ app, stream }) => `${app} ${stream}`), ...distinct]);
+  const shown = [...ranked].slice(0, mostStreams).sort(byStream);
+  const counts = shareLines(shown);
+  const lines = shown.flatMap((section, i) => sectionLines(section, counts[i]!));
+  const omitted = distinct.length - shown.length;
+  return omitted > 0 ? [...lines, `${omitted} more not shown`] : lines;
+}
+
+function sectionOf(output: TaskOutput): Section {
+  const lines = withoutAgentLines(output.text)
+    .split('\n')
+    .filter((line) => line.trim() !== '');
+  // Marathon's task ids begin with the app's id; others are shown as they are.
+  const prefix = /^(.+)\.(?:instance-|[\da-f]{8}-)/.exec(output.taskId)?.[1];
+  return { ...output, lines, app: prefix ? `/${prefix.replaceAll('_', '/')}` : output.taskId };
+}
+
+function firstOfEach(sections: readonly Section[], keyOf: (section: Section) => string): Section[] {
+  const first = new Map<string, Section>();
+  for (const section of sections) if (!first.has(keyOf(section))) first.set(keyOf(section), section);
+  return [...first.values()];
+}
+
+/** How many lines each section gets; stderr gets three for each of stdout, since stack traces are long. */
+function shareLines(sections: readonly Section[]): number[] {
+  const counts = sections.map(() => 0);
+  let left = mostLines;
+  for (let round = 0; round < mostLines; round++)
+    sections.forEach(({ stream, lines }, i) => {
+      const added = Math.min(stream === 'stderr' ? 3 : 1, lines.length - counts[i]!, left);
+      counts[i]! += added;
+      left -= added;
+    });
+  return counts;
+}
+
+function sectionLines({ app, stream, lines }: Section, count: number): string[] {
+  const cut = (line: string) => (line.length > longestLine ? `${line.slice(0, longestLine)}…` : line);
+  const head = `${stream} of ${app}${count < lines.length ? `, last ${count} lines` : ''}:`;
+  return [head, ...lines.slice(-count).map((line) => `  ${cut(line)}`)];
+}

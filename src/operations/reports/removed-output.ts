@@ -1,0 +1,47 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { statePaths } from '../../runtime/paths.ts';
+import { writeFileAtomic } from '../../support/files.ts';
+import type { Variables } from '../context.ts';
+import type { TaskOutput } from './task-output.ts';
+
+/**
+ * What a reset has removed. A report may be made later, and by another process: `run` only learns of a failure when its
+ * command has ended.
+ */
+export interface RemovedOutput {
+  output: TaskOutput[];
+  /** Those of the apps, in which redaction finds the secrets that the output may have. */
+  definitions: unknown;
+}
+
+/** In characters: a report leaves out the older resets beyond this. */
+const mostRead = 4_000_000;
+
+/** It is removed with the cluster. */
+export function removedOutputFolder(env: Variables, cluster: string): string {
+  return join(statePaths(env).cluster(cluster).folder, 'removed-output');
+}
+
+export async function saveRemovedOutput(folder: string, removed: RemovedOutput): Promise<void> {
+  if (removed.output.length === 0) return;
+  // Not recursive: the folder of a cluster that was removed meanwhile must not come back.
+  await mkdir(folder, 0o700).catch(() => {});
+  await writeFileAtomic(join(folder, `${Date.now()}-${randomBytes(4).toString('hex')}.json`), JSON.stringify(removed));
+}
+
+/** @param since only of resets since then, in milliseconds since 1970 */
+export async function readRemovedOutput(folder: string, since = 0): Promise<RemovedOutput[]> {
+  const names = await readdir(folder).catch(() => []);
+  const wanted = names.filter((name) => /^\d+-\w+\.json$/.test(name) && Number.parseInt(name, 10) >= since);
+  const found: RemovedOutput[] = [];
+  let length = 0;
+  for (const name of wanted.sort().reverse()) {
+    const text = await readFile(join(folder, name), 'utf8');
+    found.push(JSON.parse(text) as RemovedOutput);
+    length += text.length;
+    if (length > mostRead) break;
+  }
+  return found;
+}
