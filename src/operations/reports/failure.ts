@@ -32,7 +32,7 @@ export async function saveFailure(subject: ReportSubject, test: FailedTest, fold
     await listReport(folder, test.file, await writeReport(report, own));
     return `full report: ${own}`;
   };
-  const saved = await save().catch((error: unknown) => `the full report can't be written: ${messageOf(error)}`);
+  const saved = await save().catch((error: unknown) => `warning: the report can't be written: ${messageOf(error)}`);
   return concludeFailure(subject, test, report, saved);
 }
 
