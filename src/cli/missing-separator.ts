@@ -1,5 +1,5 @@
 import { DevclusterError } from '../support/errors.ts';
-import { shellWord } from '../support/shell-word.ts';
+import { shellLine } from '../support/shell-word.ts';
 import { globalOptions } from './parse.ts';
 import type { CommandSpec } from './spec.ts';
 
@@ -18,7 +18,7 @@ export function withMissingSeparator(
   if (start === undefined) return undefined;
   const taken = argv.slice(start).find((word) => isCausedBy(word, error));
   if (taken === undefined) return undefined;
-  const line = [...argv.slice(0, start).map(shellWord), '--', ...argv.slice(start).map(shellWord)].join(' ');
+  const line = shellLine(argv.toSpliced(start, 0, '--'));
   return new DevclusterError(error.kind, error.code, error.message, {
     hint: `${taken} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
     details: error.details,

@@ -7,3 +7,8 @@ export function shellWord(text: string): string {
 export function fishWord(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`;
 }
+
+/** A command line to show, with quotes only where a shell needs them. */
+export function shellLine(words: readonly string[]): string {
+  return words.map((word) => (/^[\w./:@+-]+$/.test(word) ? word : shellWord(word))).join(' ');
+}

@@ -69,7 +69,7 @@ it.each([
   [['ls', '-l'], 2],
 ])('exec of %j names the missing --', async (command, code) => {
   const failed = await place.run('exec', 'node-1', ...command);
-  expect(failed).toMatchObject({ code, stderr: expect.stringContaining(`put -- before that`) });
+  expect(failed).toMatchObject({ code, stderr: expect.stringContaining(`exec node-1 -- ${command[0]} -`) });
   expect((await follow(failed.stderr)).code).toBe(0);
 });
 

@@ -2,7 +2,7 @@ import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import { shellWord } from '../../support/shell-word.ts';
+import { shellLine, shellWord } from '../../support/shell-word.ts';
 
 /** Messages of interpreters, launchers and shells about a file that doesn't exist where they start. */
 const missingFile = new RegExp(
@@ -38,11 +38,11 @@ export function jobAdvice(
   folder: string,
 ): string | undefined {
   if (!lacksFiles(output, runtime)) return undefined;
-  const line = command.map(shellWord).join(' ');
+  const line = shellLine(command);
   if (runtime === 'docker')
     return `Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
   if (command.some((word) => word.includes(folder))) return undefined;
-  const here = shellWord(`cd ${shellWord(folder)} && exec ${line}`);
+  const here = shellWord(`cd ${shellLine([folder])} && exec ${line}`);
   return `Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
 }
 
