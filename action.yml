@@ -12,7 +12,7 @@ inputs:
     description: Stop the cluster of an earlier step, instead of starting one
     default: 'false'
   options:
-    description: Options of `devcluster up`, such as --nodes 1 or --runtime process
+    description: Options of `devcluster up`, such as --nodes 1 or --runtime process, on one or several lines
     default: ''
   name:
     description: >-
@@ -23,7 +23,9 @@ inputs:
     description: Ignored, with a warning. The project's installed devcluster runs, or else the one of this action
     default: ''
   artifact:
-    description: Name of the artifact that gets the support bundle of a failed job
+    description: >-
+      Name of the artifact that gets the support bundle of a failed job. It must be unique in the workflow run, so give
+      each job of a matrix its own
     default: devcluster
 outputs:
   marathon-url:
@@ -64,7 +66,7 @@ runs:
         # Before `up`, whose failure the steps below report.
         printf '%s\n' "DEVCLUSTER=$command" "DEVCLUSTER_NAME=$NAME" >> "$GITHUB_ENV"
         # Options are words for the command line, not commands for a shell.
-        read -r -a options <<< "$OPTIONS"
+        read -r -a options <<< "${OPTIONS//$'\n'/ }"
         "$command" up --no-samples --cluster "$NAME" "${options[@]}"
         "$command" env --cluster "$NAME" --shell dotenv | tee -a "$GITHUB_ENV"
         "$command" env --cluster "$NAME" --shell dotenv |

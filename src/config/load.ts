@@ -105,7 +105,8 @@ function overridesOf(sources: ConfigSources): Override[] {
   return [...overridesFromEnv(sources.env), ...flags];
 }
 
-async function findFile(sources: ConfigSources): Promise<{ path: string; text: string } | undefined> {
+/** The file that --config or DEVCLUSTER_CONFIG names, or else the nearest devcluster.yml. */
+export async function findFile(sources: ConfigSources): Promise<{ path: string; text: string } | undefined> {
   const named = sources.file ?? (sources.env.DEVCLUSTER_CONFIG || undefined);
   return named ? readNamedFile(namedPath(sources.cwd, named)) : findConfigFile(sources.cwd);
 }

@@ -3,10 +3,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
 import { secretIn } from '../../apps/secrets/configured.ts';
-import { findConfigFile } from '../../config/find.ts';
+import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
+import { configSources } from '../configuration.ts';
 import { configuredSecrets } from '../deploying/destination.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext, Output } from '../spec.ts';
@@ -57,7 +58,7 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   if (unhealthy !== 0) return end(context, reports, unhealthy);
 
   heading('2. Configuration');
-  const configuration = await findConfigFile(context.cwd);
+  const configuration = await findFile(configSources(context));
   if (configuration) {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });

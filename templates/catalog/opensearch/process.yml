@@ -4,6 +4,12 @@ cmd: |
   export OPENSEARCH_JAVA_OPTS="-Xms$heap -Xmx$heap"
   # It refuses to run as root, so root's clusters give it a user of a namespace of its own.
   [ "$(id -u)" != 0 ] || as='unshare --user --map-user=1000 --map-group=1000'
+  # Containers refuse such namespaces by default. There it runs as that user, with root's access to files.
+  if [ "$(id -u)" = 0 ] && ! { [ -O data ] && $as true 2> /dev/null; }; then
+    chown -R 1000:1000 data/
+    as='setpriv --reuid=1000 --regid=1000 --clear-groups --securebits=+no_setuid_fixup'
+    as="$as --inh-caps=+dac_override --ambient-caps=+dac_override"
+  fi
   exec $as {{programs.opensearch}} -Ediscovery.type=single-node -Enetwork.host="$HOST" -Ehttp.port={{options.port}} \
     -Etransport.port=$(({{options.port}} + 100)) -Epath.data="$PWD/data" -Epath.logs="$PWD/logs"
 cpus: 0.5

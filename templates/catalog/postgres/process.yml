@@ -3,6 +3,12 @@ cmd: |
   set -e
   # It refuses to run as root, and as a user without a name, such as CI often has: in a namespace of its own it is nobody.
   if [ "$(id -u)" = 0 ] || ! id -un > /dev/null 2>&1; then as='unshare --user --map-user=65534 --map-group=65534'; fi
+  # Containers refuse such namespaces by default. There it runs as that user, with root's access to files.
+  if [ "$(id -u)" = 0 ] && ! { [ -O data ] && $as true 2> /dev/null; }; then
+    chown -R 65534:65534 data/
+    as='setpriv --reuid=65534 --regid=65534 --clear-groups --securebits=+no_setuid_fixup'
+    as="$as --inh-caps=+dac_override --ambient-caps=+dac_override"
+  fi
   if [ ! -d data/db ]; then
     rm -rf data/new
     printf %s "$PASSWORD" > password

@@ -1,0 +1,63 @@
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { afterEach, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { skipped, skippedWithout } from '../support/skipped.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+
+let place: Workplace;
+afterEach(() => place.close());
+
+async function writeProgram(path: string, text: string): Promise<void> {
+  await mkdir(dirname(join(place.folder, path)), { recursive: true });
+  await writeFile(join(place.folder, path), text, { mode: 0o755 });
+}
+
+it("the action passes on every line of `options`, and describes `artifact` for a matrix's jobs", async () => {
+  place = await createWorkplace();
+  const action = parse(await readFile(new URL('../../action.yml', import.meta.url), 'utf8'));
+  await writeProgram('node_modules/.bin/devcluster', '#!/bin/sh\nprintf "[%s]" "$@"');
+  const files = { GITHUB_ENV: '/dev/null', GITHUB_OUTPUT: '/dev/null' };
+  const env = { ...place.environment, ...files, NAME: 'ci', OPTIONS: '--nodes 1\n--seed *\n' };
+  const args = ['-e', '-o', 'pipefail', '-c', action.runs.steps[0].run];
+  const { stdout } = await promisify(execFile)('bash', args, { cwd: place.folder, env });
+  expect(stdout).toContain('[up][--no-samples][--cluster][ci][--nodes][1][--seed][*][env]');
+  expect(action.inputs.artifact.description).toContain('matrix');
+});
+
+it('`onboard` uses the configuration that is named, and writes no other', async () => {
+  place = await createWorkplace();
+  await writeFile(join(place.folder, 'other.yml'), 'version: 1\nnodes: 1\nsamples: false\n');
+  const { code, stderr } = await place.run('onboard', '--config', 'other.yml');
+  expect([code, stderr]).toEqual([0, expect.stringContaining('other.yml already exists.')]);
+  expect(existsSync(join(place.folder, 'devcluster.yml'))).toBe(false);
+});
+
+/** Like OpenSearch, it refuses root, and checks with access(2) that it may write its data. */
+const fakeOpenSearch = `#!/usr/bin/env node
+const setting = (name) => process.argv.find((word) => word.startsWith('-E' + name + '=')).split('=')[1];
+if (process.getuid() === 0) throw new Error('it runs as root');
+require('fs').accessSync(setting('path.data'), require('fs').constants.W_OK);
+require('http').createServer((_, answer) => answer.end()).listen(setting('http.port'), setting('network.host'));
+`;
+
+const asRoot = 'the catalog without user namespaces';
+it.skipIf(
+  skipped(process.getuid?.() === 0, asRoot, 'run it as root') ||
+    skipped(existsSync('/usr/lib/postgresql'), asRoot, 'install postgresql') ||
+    skippedWithout('setpriv', asRoot),
+)("root's postgres and opensearch run where user namespaces are refused, as in a default container", async () => {
+  const capabilities = '-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service';
+  place = await createWorkplace({ prefix: ['setpriv', `--bounding-set=${capabilities}`] });
+  await writeProgram('bin/unshare', '#!/bin/sh\necho "unshare failed: Operation not permitted" >&2; exit 1');
+  await writeProgram('bin/opensearch', fakeOpenSearch);
+  await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\ncatalog: [postgres, opensearch]\n');
+  const query = 'psql "$POSTGRES_URL" -Atqc "create table t as select 42; select * from t"';
+  const env = { PATH: `${join(place.folder, 'bin')}:${process.env.PATH}` };
+  const { code, stdout, stderr } = await place.start(['run', '--', 'sh', '-c', query], env).ended;
+  expect([code, stdout], stderr).toEqual([0, '42\n']);
+  expect(place.leftovers()).toEqual([]);
+});
