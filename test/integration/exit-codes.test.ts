@@ -1,5 +1,8 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { once } from 'node:events';
+import { readdir, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 
 let place: Workplace;
 beforeAll(async () => {
@@ -25,7 +28,45 @@ describe('when nobody reads stdout', () => {
     expect(await withoutReader('status', '--watch')).toEqual([0, '']);
   });
 
-  it("`run` has its command's exit code", async () => {
-    expect(await withoutReader('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', 'exit 7')).toEqual([7, '']);
+  it("`run` and `job run` have their command's exit code", async () => {
+    const job = [process.execPath, bin, 'job', 'run', '--', 'sh', '-c', 'echo a; sleep 1; exit 7'];
+    expect(await withoutReader('run', '--nodes', '1', '--quiet', '--', ...job)).toEqual([7, '']);
+  });
+});
+
+describe('`run`', () => {
+  const script = (text: string, ...options: string[]) => ['run', '--nodes', '1', ...options, '--', 'sh', '-c', text];
+  const untilNothingIsLeft = () => vi.waitFor(() => expect(place.leftovers()).toEqual([]), { timeout: 30_000 });
+
+  it("keeps the code, the summary and the cluster when the report can't be written", async () => {
+    await writeFile(join(place.folder, 'file'), '');
+    const args = script('exit 7', '--artifacts', 'file/x', '-c', 'kept');
+    const { code, stderr } = await place.start(args, { DEVCLUSTER_KEEP: '1' }).ended;
+    const removed = await place.run('down', '-c', 'kept');
+    expect(code).toBe(7);
+    expect(stderr).toContain("warning: the report can't be written: ENOTDIR");
+    expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
+    expect(stderr).not.toMatch(/^\s+at /m);
+    expect(removed.stderr).toContain("Removing the cluster 'kept'");
+  });
+
+  it("keeps the code of a failed command when the cluster can't be removed", async () => {
+    const locks = join(place.stateHome, 'devcluster', '.locks');
+    const { code, stderr } = await place.start(script(`rm -rf ${locks}; touch ${locks}; exit 7`)).ended;
+    await rm(locks);
+    await place.run('prune', '--test');
+    expect([code, stderr]).toEqual([7, expect.stringMatching(/warning: 'run-\w+' was not removed: /)]);
+    await untilNothingIsLeft();
+  });
+
+  it('saves a report at SIGTERM, even a repeated one, and ends all that the command has started', async () => {
+    const { child, ended } = place.start(script('sleep 1000 & env -i sleep 1000 & echo ready; wait'));
+    await once(child.stdout!, 'data');
+    child.stderr?.on('data', (text) => String(text).includes('interrupted') && child.kill('SIGTERM'));
+    child.kill('SIGTERM');
+    // Each `sleep` has the pipes open until it ends.
+    expect(await ended).toMatchObject({ code: 143, stderr: expect.stringContaining("when 'sh' failed") });
+    expect(await readdir(join(place.folder, 'test-results/devcluster/devcluster-run/sh'))).toContain('node-1.log');
+    await untilNothingIsLeft();
   });
 });

@@ -1,4 +1,3 @@
-import { constants } from 'node:os';
 import { basename } from 'node:path';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -7,12 +6,19 @@ import type { Variables } from '../../operations/context.ts';
 import { entryVariables } from '../../operations/environment.ts';
 import { saveFailure } from '../../operations/reports/failure.ts';
 import { removeReports } from '../../operations/reports/folders.ts';
-import { deployFirstApps, environmentOf, newName, startTemporary } from '../../operations/temporary/cluster.ts';
+import {
+  deployFirstApps,
+  environmentOf,
+  newName,
+  startTemporary,
+  warnNotRemoved,
+} from '../../operations/temporary/cluster.ts';
+import { watchNpm } from '../../operations/temporary/launchers.ts';
 import { ownerHere } from '../../operations/temporary/reaper.ts';
 import { defaultArtifacts, runVariable } from '../../operations/temporary/test-run.ts';
 import { pastProxy } from '../../runtime/past-proxy.ts';
-import { DevclusterError, exitCodes } from '../../support/errors.ts';
-import { isMissingProgram } from '../../support/program-path.ts';
+import { DevclusterError, exitCodes, messageOf } from '../../support/errors.ts';
+import { isCtrlC, startCommand } from '../child-command.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { settingValues } from '../setting-options.ts';
@@ -22,96 +28,88 @@ import { settingValues } from '../setting-options.ts';
  * cluster lives until a signal.
  */
 export async function run(given: Context<'run'>): Promise<number> {
-  const context = { ...given, env: environmentOf({}, given.env) };
+  const orphaned = new AbortController();
+  const stopWatching = watchNpm(given.env, () =>
+    orphaned.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted, since npm has ended')),
+  );
+  const signal = AbortSignal.any([given.signal, orphaned.signal]);
+  try {
+    return await runWithCluster({ ...given, env: environmentOf({}, given.env), signal, orphaned: orphaned.signal });
+  } finally {
+    stopWatching();
+  }
+}
+
+interface RunContext extends Context<'run'> {
+  /** Aborts, together with `signal`, when the npx or npm that started this process has ended. */
+  orphaned: AbortSignal;
+}
+
+async function runWithCluster(context: RunContext): Promise<number> {
   const { globals, options, progress } = context;
   const name = checkClusterName(globals.cluster ?? newName('run'));
   const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
   const cluster = await startTemporary(context, forTests(loaded));
+  let code: number | undefined;
   try {
     await deployFirstApps(context, cluster, loaded.config.apps);
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
     const variables = { ...(hasApps && (await entryVariables(cluster.record.plan))), ...cluster.environment };
     const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
     progress.note(`ready: ${assignments.join(' ')}`);
-    if (context.arguments.command.length > 0) return await executeTests(context, cluster, variables);
-    await aborted(context.signal);
-    return exitCodes.ok;
+    const hasCommand = context.arguments.command.length > 0;
+    if (!hasCommand) await aborted(context.signal);
+    code = hasCommand ? await executeTests(context, cluster, variables) : exitCodes.ok;
+    return code;
   } finally {
-    await cluster.remove();
+    await (code === exitCodes.ok ? cluster.remove() : cluster.remove().catch(warnNotRemoved(context, name)));
   }
 }
 
+/** After a signal, the report waits this long for the command's exit code. SIGKILL often follows soon. */
+const reportDelayMs = 2_000;
+
 /** Runs the command. If it fails, the state and logs of the cluster are saved. */
-async function executeTests(
-  context: Context<'run'>,
-  { record, runtime }: OpenCluster,
-  variables: Variables,
-): Promise<number> {
-  const {
-    env,
-    arguments: { command },
-    options: { artifacts = defaultArtifacts },
-  } = context;
-  const { name, plan } = record;
-  await removeReports(artifacts);
+async function executeTests(context: RunContext, cluster: OpenCluster, variables: Variables): Promise<number> {
+  const { env, signal, progress } = context;
+  const { artifacts = defaultArtifacts } = context.options;
+  const { name, plan } = cluster.record;
+  await removeReports(artifacts).catch((error) => progress.warn(`Earlier reports stay: ${messageOf(error)}`));
   const startedAt = Date.now();
-  const code = await execute(context, command, {
+  const command = await startCommand(context.arguments.command, signal, {
     ...env,
     ...variables,
     ...pastProxy(env, { ...plan, addresses: plan.nodes.map(({ site }) => site.address) }),
     // The library reads this as a `TestRun`, so that each file of tests gets its own namespace.
     [runVariable]: JSON.stringify({ workers: 'namespace', name, owner: ownerHere(), options: {}, artifacts }),
   });
-  if (code !== exitCodes.ok && !context.signal.aborted) {
-    const test = { file: 'devcluster-run', name: basename(command[0] ?? ''), startedAt };
-    const report = await saveFailure(
-      { record, runtime, env, group: '/', isOwn: () => true, calls: [] },
-      test,
-      artifacts,
-    );
-    // Commands are shown here as the user has typed this one.
-    context.progress.note(report.replaceAll('npx devcluster', 'devcluster'));
+  const code = (await command.wait(signal)) ?? (await command.wait(AbortSignal.timeout(reportDelayMs)));
+  if (code !== exitCodes.ok && !isCtrlC(signal)) await report(context, cluster, startedAt);
+  if (signal.aborted) {
+    await command.wait(context.orphaned);
+    await command.endProcesses();
   }
-  return code;
+  return command.exitCode;
+}
+
+/** Never throws, since the command's exit code matters more. */
+async function report(context: RunContext, { record, runtime }: OpenCluster, startedAt: number): Promise<void> {
+  const { env, progress, options } = context;
+  const test = { file: 'devcluster-run', name: basename(context.arguments.command[0] ?? ''), startedAt };
+  const subject = { record, runtime, env, group: '/', isOwn: () => true, calls: [] };
+  try {
+    const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts);
+    // Commands are shown here as the user has typed this one.
+    progress.note(summary.replaceAll('npx devcluster', 'devcluster'));
+  } catch (error) {
+    progress.warn(`The failure can't be reported: ${messageOf(error)}`);
+  }
 }
 
 /** Unless configured otherwise, clusters for tests use what starts fastest, as in the library. */
 function forTests(loaded: LoadedConfig): LoadedConfig {
   const { runtime = 'process', engine = 'embedded' } = loaded.raw;
   return { ...loaded, config: { ...loaded.config, runtime, engine } };
-}
-
-/** Runs the command in this process's group and terminal, and forwards signals to it. */
-async function execute({ signal }: Context<'run'>, command: readonly string[], env: Variables): Promise<number> {
-  const [file = '', ...args] = command;
-  const { execa } = await import('execa');
-  const child = execa(file, args, {
-    stdio: 'inherit',
-    env,
-    extendEnv: false,
-    reject: false,
-    cleanup: false,
-    forceKillAfterDelay: false,
-  });
-  const hand = () => handOn(child, signal);
-  signal.addEventListener('abort', hand);
-  if (signal.aborted) hand();
-  const { exitCode, signal: ended, cause } = await child;
-  signal.removeEventListener('abort', hand);
-  if (ended) return 128 + constants.signals[ended];
-  if (exitCode !== undefined) return exitCode;
-  const message = isMissingProgram(cause, file, env.PATH)
-    ? `There is no program '${file}' on the PATH`
-    : `'${file}' can't be run: ${String(cause)}`;
-  const hint = 'Give a program and its arguments after --, or `sh -c` and a line.';
-  throw new DevclusterError('missing', 'COMMAND_NOT_STARTED', message, { hint, cause });
-}
-
-/** Ctrl-C in a terminal reaches the command directly, like all foreground processes. */
-function handOn(child: { kill(signal: NodeJS.Signals): unknown }, { reason }: AbortSignal): void {
-  const details = reason instanceof DevclusterError ? (reason.details as { signal?: NodeJS.Signals }) : undefined;
-  const name = details?.signal ?? 'SIGTERM';
-  if (name !== 'SIGINT' || !process.stdin.isTTY) child.kill(name);
 }
 
 function aborted(signal: AbortSignal): Promise<void> {

@@ -10,7 +10,7 @@ import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext, Variables } from '../context.ts';
 import { clusterApps } from '../destination.ts';
 import { configuredTimeout, storeSecretsOf } from '../up.ts';
@@ -55,9 +55,15 @@ export async function startTemporary(
     const { plan } = result.record;
     return { ...result, environment: clusterEnvironment(plan, endpointsByLeaders(plan, result.leaders)), remove };
   } catch (error) {
-    await (result?.outcome === 'created' ? remove() : release());
+    await (result?.outcome === 'created' ? remove().catch(warnNotRemoved(context, name)) : release());
     throw error;
   }
+}
+
+/** Handles a failed removal that follows another failure, which it must not hide. */
+export function warnNotRemoved({ progress }: OperationContext, name: string): (error: unknown) => void {
+  return (error) =>
+    progress.warn(`'${name}' was not removed: ${messageOf(error)}. If it stays, run \`devcluster prune --test\`.`);
 }
 
 /** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */

@@ -1,27 +1,35 @@
 import type { ClusterOwner } from '../../cluster/owner.ts';
-import { awaitEnd, killAll, signalAll } from '../../runtime/process/processes.ts';
+import { awaitEnd, hostVariable, killAll, signalAll } from '../../runtime/process/processes.ts';
 import { valueOr } from '../../support/errors.ts';
-import { listProcesses, membersOf } from '../../support/process-tree.ts';
+import type { ProcessIdentity } from '../../support/process.ts';
+import { listProcesses, membersOf, type TaggedProcess } from '../../support/process-tree.ts';
+import { reaperVariable } from './reaper.ts';
 import { runVariable } from './test-run.ts';
 
 /** The time between SIGTERM and SIGKILL. */
 const graceMs = 2_000;
 
 /**
- * Ends the remaining processes of a lost run of tests: the command of `devcluster run`, workers of test runners, and
- * all of their descendants. They are found by the variable with the address of their cluster.
+ * The processes of a run of tests: the command of `devcluster run`, workers of test runners, and all of their
+ * descendants. They are found by the variable with the address of their cluster. Nodes and reapers that they have
+ * started are left out, so that their own clusters are kept or removed properly.
  * @param ownerId of the run's owner
+ * @param known are included with their descendants, even if their variables can't be read
  */
-export async function endLeftCommands(ownerId: string): Promise<void> {
-  const find = async () =>
-    membersOf(await listProcesses(runVariable), { tagged: (tag) => ownerIn(tag) === ownerId }).filter(
-      ({ pid }) => pid !== process.pid,
-    );
-  const commands = await find();
+export async function findCommands(ownerId: string, known: readonly ProcessIdentity[]): Promise<TaggedProcess[]> {
+  const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
+  // The first two variables have paths as values.
+  const others = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
+  return membersOf(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
+}
+
+/** Ends what `findCommands` finds, when a run was interrupted or its owner has ended. */
+export async function endLeftCommands(ownerId: string, known: readonly ProcessIdentity[] = []): Promise<void> {
+  const commands = await findCommands(ownerId, known);
   if (commands.length === 0) return;
   signalAll(commands, 'SIGTERM');
   await awaitEnd(commands, graceMs);
-  await killAll(find);
+  await killAll(() => findCommands(ownerId, commands));
 }
 
 function ownerIn(tag: string): string | undefined {

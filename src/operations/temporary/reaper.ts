@@ -2,6 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type ClusterOwner, ownThisProcess } from '../../cluster/owner.ts';
 import { packageRoot } from '../../support/package-root.ts';
+import { findTestRunner } from './launchers.ts';
+
+/** The variable that every reaper has: the folder of the clusters' records. */
+export const reaperVariable = 'DEVCLUSTER_REAPER';
 
 /**
  * The variables that the clean-up needs to find the clusters and the Docker engine; it gets no others of the tests'
@@ -28,7 +32,21 @@ const passedOn = [
  * Reads until the owner writes `bye`, or until its end of the pipe closes, which happens however the owner ends.
  * Node.js is only started then: until that, the reaper is a sleeping shell that takes a megabyte.
  */
-const script = 'while read -r word; do [ "$word" = bye ] && exit 0; done; exec "$@"';
+const script = `
+while read -r word && [ "$word" != bye ]; do :; done
+trap '' TERM; kill -s TERM -- -$$; trap - TERM
+[ "$word" = bye ] || exec "$@"`;
+
+/**
+ * Ends an owner that is a worker, when its test runner has ended or is a zombie. The worker can't be relied on to
+ * notice: its test may block the event loop. The reaper ends this loop by signalling its own process group.
+ */
+const watchScript = (runner: number | 'ended') => `
+while sleep 2; do
+  read -r stat < /proc/${runner}/stat
+  case $stat in *') Z '*) ;; *) kill -0 ${runner} && continue ;; esac
+  kill $PPID; sleep 2; kill -9 $PPID; break
+done &`;
 
 let owner: ClusterOwner | undefined;
 /** By the folder of the clusters' records. */
@@ -47,7 +65,7 @@ export function ownerHere(): ClusterOwner {
  */
 export function guard(root: string, env: Readonly<Record<string, string | undefined>>): () => Promise<void> {
   const existing = reapers.get(root);
-  const reaper = existing && lives(existing.child) ? existing : { child: start(env), clusters: 0 };
+  const reaper = existing && lives(existing.child) ? existing : { child: start(root, env), clusters: 0 };
   reapers.set(root, reaper);
   reaper.clusters++;
   let left = false;
@@ -71,15 +89,17 @@ function lives(child: ChildProcess): boolean {
   return child.pid !== undefined && child.exitCode === null && child.signalCode === null;
 }
 
-function start(env: Readonly<Record<string, string | undefined>>): ChildProcess {
+function start(root: string, env: Readonly<Record<string, string | undefined>>): ChildProcess {
   const variables = passedOn.flatMap((name) => (env[name] === undefined ? [] : [[name, env[name]]]));
   const prune = [process.execPath, join(packageRoot(), 'bin', 'devcluster.js'), 'prune', '--test', '--quiet'];
-  const child = spawn('/bin/sh', ['-c', script, 'devcluster-reaper', ...prune, '--owner', ownerHere().id], {
+  const runner = findTestRunner();
+  const lines = runner === undefined ? script : watchScript(runner) + script;
+  const child = spawn('/bin/sh', ['-c', lines, 'devcluster-reaper', ...prune, '--owner', ownerHere().id], {
     cwd: '/',
     // So that Ctrl-C and signals to the owner's group don't reach it.
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
-    env: Object.fromEntries(variables),
+    env: { ...Object.fromEntries(variables), [reaperVariable]: root },
   });
   child.on('error', () => {});
   child.stdin.on('error', () => {});

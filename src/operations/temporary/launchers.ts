@@ -1,0 +1,59 @@
+import { readFileSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
+import { valueOr } from '../../support/errors.ts';
+import { identify, isAlive, readStat } from '../../support/process.ts';
+import { psSync } from '../../support/ps.ts';
+import type { Variables } from '../context.ts';
+
+/** What vitest, Jest, Mocha and Playwright Test set in their workers. Other processes may have inherited it. */
+const workerVariables = ['VITEST_POOL_ID', 'JEST_WORKER_ID', 'MOCHA_WORKER_ID', 'TEST_PARALLEL_INDEX'];
+
+/** The pid of the test runner's main process, if this process is one of its workers. */
+export function findTestRunner(env: Variables = process.env): number | 'ended' | undefined {
+  if (!isMainThread) return undefined;
+  // Workers have an IPC channel, except those of node:test. Jest defines `process.send` even without one.
+  if (process.connected !== undefined && workerVariables.some((name) => env[name] !== undefined))
+    return process.connected ? process.ppid : 'ended';
+  return env.NODE_TEST_CONTEXT && / --test( |$)/.test(inspect(process.ppid).command) ? process.ppid : undefined;
+}
+
+const pollMs = 1_000;
+
+/**
+ * Calls `onEnd` when the npx or npm that waits for this process has ended. They forward signals only to the shell that
+ * they have started, which may end without passing them on.
+ * @returns a function that stops watching
+ */
+export function watchNpm(env: Variables, onEnd: () => void): () => void {
+  const pid = findNpm(env);
+  const npm = pid === undefined ? undefined : identify(pid);
+  if (!npm) return () => {};
+  // Without /proc, `isAlive` would start ps each time.
+  const isRunning = () =>
+    process.platform === 'linux' ? isAlive(npm) : valueOr(() => process.kill(npm.pid, 0), false);
+  const timer = setInterval(() => {
+    if (isRunning()) return;
+    clearInterval(timer);
+    onEnd();
+  }, pollMs).unref();
+  return () => clearInterval(timer);
+}
+
+/** The parent, or the parent of the shell that runs npm's script, unless that starts something in the background. */
+function findNpm({ npm_lifecycle_script: script }: Variables): number | undefined {
+  if (script === undefined || /(?<![&<>])&(?!&)/.test(script)) return undefined;
+  const parent = inspect(process.ppid);
+  const launcher = /^\S*sh -c /.test(parent.command) ? inspect(parent.parent) : parent;
+  // npx has the title `npm exec …`.
+  return launcher.command.startsWith('npm ') ? launcher.pid : undefined;
+}
+
+/** The command line is empty if it can't be read. */
+function inspect(pid: number): { pid: number; parent: number; command: string } {
+  if (process.platform === 'linux') {
+    const command = valueOr(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' '), '');
+    return { pid, parent: readStat(pid)?.parent ?? 0, command };
+  }
+  const [, parent = '0', command = ''] = /(\d+) +(.*)/.exec(psSync(['-wwo', 'ppid=,command=', '-p', `${pid}`])) ?? [];
+  return { pid, parent: Number(parent), command };
+}

@@ -1,0 +1,98 @@
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { processesNaming } from './devcluster.ts';
+
+const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
+const run = promisify(execFile);
+
+/** Has the packed package and vitest installed, and a project for each test. */
+let folder: string;
+beforeAll(async () => {
+  folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-signals-')));
+  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
+  await run('npm', pack, { cwd: packageFolder });
+  const [tarball] = await readdir(folder);
+  await writeFile(join(folder, 'package.json'), '{}');
+  await run('npm', ['install', '--offline', '--no-audit', `./${tarball}`], { cwd: folder });
+  await symlink(join(packageFolder, 'node_modules', 'vitest'), join(folder, 'node_modules', 'vitest'));
+});
+afterAll(async () => {
+  for (const pid of processesNaming(folder)) process.kill(pid, 'SIGKILL');
+  await rm(folder, { recursive: true, force: true });
+});
+
+interface Job {
+  child: ChildProcess;
+  project: string;
+  /** The names of its clusters. */
+  clusters(): Promise<string[]>;
+  untilNothingIsLeft(): Promise<void>;
+}
+
+const eventually = (check: () => unknown) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
+
+/** Starts a command in a new project, and waits until it has written the file `ready`. */
+async function startJob([program = '', ...args]: readonly string[], files: Record<string, string> = {}): Promise<Job> {
+  const project = await mkdtemp(join(folder, 'project-'));
+  for (const [name, text] of Object.entries(files)) await writeFile(join(project, name), text);
+  const stateHome = join(project, 'state');
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(VITEST|NODE_ENV|npm_)/.test(name));
+  const env = { ...Object.fromEntries(inherited), XDG_STATE_HOME: stateHome, npm_config_update_notifier: 'false' };
+  const child = spawn(program, args, { cwd: project, env, stdio: 'ignore' });
+  await eventually(() => expect(existsSync(join(project, 'ready'))).toBe(true));
+  const clusters = async () =>
+    (await readdir(join(stateHome, 'devcluster')).catch(() => [])).filter((name) => !name.startsWith('.'));
+  const untilNothingIsLeft = async () => {
+    await eventually(async () => expect([await clusters(), processesNaming(stateHome)]).toEqual([[], []]));
+  };
+  return { child, project, clusters, untilNothingIsLeft };
+}
+
+/** A test that blocks its event loop for ever. */
+const hanging = (runner: 'vitest' | 'node:test') => ({
+  'hangs.test.mjs': `
+    import { writeFileSync } from 'node:fs';
+    import { test } from '${runner}';
+    import { useCluster } from 'devcluster/${runner.replace(':', '-')}';
+    await useCluster({ nodes: 1 });
+    test('hangs', () => {
+      writeFileSync('ready', '');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    });
+  `,
+});
+
+it.concurrent.each([
+  ['vitest', 'SIGTERM', ['../node_modules/vitest/vitest.mjs', 'run']],
+  ['node:test', 'SIGKILL', ['--test', 'hangs.test.mjs']],
+] as const)("a worker's cluster is removed when the main process of %s gets %s", async (runner, signal, args) => {
+  const job = await startJob([process.execPath, ...args], hanging(runner));
+  expect(await job.clusters()).toHaveLength(1);
+  job.child.kill(signal);
+  await job.untilNothingIsLeft();
+});
+
+it.concurrent('`run` ends with its npx, even if the command ignores SIGTERM, and saves a report', async () => {
+  const script = 'trap "" TERM; sleep 1000 & touch ready; wait';
+  const job = await startJob(['npx', '--no', 'devcluster', 'run', '--nodes', '1', '--', 'sh', '-c', script]);
+  job.child.kill('SIGTERM');
+  await job.untilNothingIsLeft();
+  expect(await readdir(join(job.project, 'test-results/devcluster/devcluster-run/sh'))).toContain('node-1.log');
+});
+
+it.concurrent('`run` in the background outlives the npm script that has started it', async () => {
+  // The command takes longer than `run` needs to notice the end of npm.
+  const command = 'touch ready; sleep 3; curl -fsS "$MARATHON_URL/ping" > answer';
+  const background = `nohup devcluster run --nodes 1 -- sh -c '${command}' & until [ -e ready ]; do sleep 0.2; done`;
+  const job = await startJob(['npm', 'start'], { 'package.json': JSON.stringify({ scripts: { start: background } }) });
+  if (job.child.exitCode === null) await once(job.child, 'exit');
+  await job.untilNothingIsLeft();
+  expect(await readFile(join(job.project, 'answer'), 'utf8')).toContain('pong');
+});
