@@ -1,10 +1,41 @@
+import { valueOr } from '../../support/errors.ts';
+
+/** In `sessionStorage`. Other builds and public/reload.js use the same key and format. */
+const key = 'drafts';
+
 /**
  * Unsaved edits, with the text they started from. They survive moving to another page, but not to another node's
  * console, which is another site to the browser.
  */
-export const drafts = new Map<string, { base: string; written: string }>();
+export const drafts = new Map<string, { base: string; written: string }>(takeStored());
 
-// Definitions hold passwords, so drafts aren't stored; the browser asks before it drops them.
+let isHandingOver = false;
+
+// Definitions hold passwords, so drafts are only stored during a reload for another build. Otherwise the browser asks
+// before it drops them.
 addEventListener('beforeunload', (event) => {
-  if (drafts.size > 0) event.preventDefault();
+  if (drafts.size > 0 && !isHandingOver) event.preventDefault();
 });
+
+/** Stores the drafts for the page that replaces this one. @returns false if the browser refuses that */
+export function handOverDrafts(): boolean {
+  isHandingOver = store();
+  // Typing can go on until the next page is there.
+  if (isHandingOver) addEventListener('pagehide', store);
+  return isHandingOver;
+}
+
+function store(): boolean {
+  return valueOr(() => {
+    sessionStorage.setItem(key, JSON.stringify([...drafts]));
+    return true;
+  }, false);
+}
+
+function takeStored() {
+  return valueOr(() => {
+    const stored = sessionStorage.getItem(key);
+    sessionStorage.removeItem(key);
+    return JSON.parse(stored ?? '[]');
+  }, []);
+}

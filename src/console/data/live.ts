@@ -7,6 +7,7 @@ import { joinStale, nothingStale, type Stale, staleBy } from '../model/staleness
 import { mesosChanges } from './agents.ts';
 import { drafts } from './drafts.ts';
 import { noteEvent } from './event-log.ts';
+import { reloadIfOutdated } from './other-build.ts';
 import { messageOf } from './requests.ts';
 import { brought } from './router.ts';
 import { cluster, happenings, note, refresh, watched } from './store.ts';
@@ -128,6 +129,7 @@ export function listen(): void {
     void moveOn();
   };
   events.onopen = () => {
+    if (connection.peek().console !== 'connecting') void reloadIfOutdated();
     failures = 0;
     connect({ console: 'connected' });
     markStale(everything);

@@ -1,4 +1,5 @@
 import type { ComponentType } from 'preact';
+import { reloadIfOutdated } from '../data/other-build.ts';
 import { Loading } from './loading.tsx';
 import { useResource } from './use-resource.ts';
 
@@ -10,7 +11,10 @@ export function onDemand<P extends object>(name: string, load: () => Promise<Com
   let Part: ComponentType<P> | undefined;
   return function OnDemand(props: P) {
     const { error } = useResource(async () => {
-      Part ??= await load();
+      Part ??= await load().catch((error: unknown) => {
+        void reloadIfOutdated();
+        throw error;
+      });
       return true;
     }, []);
     if (Part) return <Part {...props} />;

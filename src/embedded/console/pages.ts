@@ -40,7 +40,21 @@ export async function page({ path, headers }: HttpRequest, policy: string): Prom
   const compressed = /\bbr\b/.test(String(headers['accept-encoding'])) ? await read(`${name}.br`) : undefined;
   if (compressed) return { status: 200, headers: { ...own, 'Content-Encoding': 'br' }, body: compressed };
   const body = await read(name);
-  return body ? { status: 200, headers: own, body } : missing(path);
+  if (body) return { status: 200, headers: own, body };
+  const substitute = await substituteFor(name);
+  return substitute
+    ? { status: 200, headers: { ...own, 'Cache-Control': 'no-store' }, body: substitute }
+    : missing(path);
+}
+
+/**
+ * An open page of another build requests files that this one doesn't have. It gets a script that reloads it, and empty
+ * styles, without which the page of b77af15 wouldn't run that script.
+ */
+async function substituteFor(name: string): Promise<Buffer | undefined> {
+  if (!/^assets\/.*\.(js|css)$/.test(name)) return undefined;
+  const script = await read('reload.js');
+  return script && name.endsWith('.css') ? Buffer.alloc(0) : script;
 }
 
 async function read(name: string): Promise<Buffer | undefined> {

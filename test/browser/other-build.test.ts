@@ -1,0 +1,93 @@
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { cleanUp, cleanUps, startConsole, startMarathon } from '../conformance/console/harness.ts';
+import { launch, program } from '../support/chromium.mjs';
+import { skipped } from '../support/skipped.ts';
+import { writeDefinition } from './browser.ts';
+
+const draft = JSON.stringify([['new app', { base: '{}', written: '{"id": "/unsaved"}' }]]);
+
+/** How the released pages keep drafts and load their other parts. */
+const releasedScripts = {
+  b77af15: `export const d = new Map(${draft});
+    const link = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: 'assets/app-released.css' });
+    link.onload = () => import('./app-released.js');
+    document.head.append(link);`,
+  '7d0d0a0': `const d = new Map(${draft});
+    addEventListener('beforeunload', (event) => d.size > 0 && event.preventDefault());
+    import('./shell-released.js');`,
+};
+
+describe.skipIf(
+  skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
+)('a page that is open while another build takes over', () => {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launch(program);
+  });
+  afterEach(async () => {
+    for (const context of browser.contexts()) await context.close();
+    await cleanUp();
+  });
+  afterAll(() => browser?.close());
+
+  async function newPage(): Promise<{ page: Page; url: string; restart(): Promise<unknown> }> {
+    const empty = await startMarathon(({ path }) => ({
+      status: 200,
+      body: /pods|deployments/.test(path) ? [] : { apps: [], queue: [] },
+    }));
+    const marathon = [empty.url];
+    const { url } = await startConsole({ marathon });
+    const page = await browser.newPage({ reducedMotion: 'reduce' });
+    page.setDefaultTimeout(50_000);
+    const restart = async () => {
+      await cleanUps.pop()?.();
+      return startConsole({ marathon, listen: { host: '127.0.0.1', port: Number(new URL(url).port) } });
+    };
+    return { page, url, restart };
+  }
+
+  const makeOutdated = (page: Page) =>
+    page.evaluate(`document.querySelector('script').setAttribute('src', './assets/index-earlier.js')`);
+  const showsDraft = (page: Page) => page.getByRole('textbox').getByText('/unsaved').waitFor();
+
+  it('reloads when it connects again, with its draft, which doesn’t stay stored', async () => {
+    const { page, url, restart } = await newPage();
+    await page.goto(`${url}/#/new`);
+    await writeDefinition(page, { id: '/unsaved' });
+    await makeOutdated(page);
+    await Promise.all([page.waitForEvent('load'), restart()]);
+    await showsDraft(page);
+    expect(await page.evaluate('sessionStorage.length')).toBe(0);
+  });
+
+  it('reloads when one of its scripts is gone', async () => {
+    const { page, url } = await newPage();
+    await page.goto(url);
+    await makeOutdated(page);
+    await page.route(/json-editor/, (route) => route.continue({ url: `${url}/assets/gone.js` }), { times: 1 });
+    await Promise.all([page.waitForEvent('load'), page.evaluate(`location.hash = '#/new'`)]);
+    await page.getByRole('textbox').getByText('/my-app').waitFor();
+  });
+
+  it('stays with its draft if the other build wouldn’t restore it', async () => {
+    const { page, url, restart } = await newPage();
+    await page.goto(`${url}/#/new`);
+    await writeDefinition(page, { id: '/unsaved' });
+    const body = '<script type="module" src="./assets/index-released.js"></script>';
+    await page.route(`${url}/`, (route) => route.fulfill({ contentType: 'text/html', body }));
+    // The page asks again after the second restart only if it has stayed after the first.
+    for (let i = 0; i < 2; i++) await Promise.all([page.waitForResponse(`${url}/`), restart()]);
+    await showsDraft(page);
+    expect(await page.evaluate('sessionStorage.length')).toBe(0);
+  });
+
+  it.each(Object.entries(releasedScripts))('reloads with its draft if it is from %s', async (_, script) => {
+    const { page, url } = await newPage();
+    const body = '<script type="module" src="./assets/index-released.js"></script>';
+    await page.route(`${url}/`, (route) => route.fulfill({ contentType: 'text/html', body }), { times: 1 });
+    await page.route(/index-released/, (route) => route.fulfill({ contentType: 'text/javascript', body: script }));
+    await page.goto(`${url}/#/new`, { waitUntil: 'commit' });
+    await showsDraft(page);
+  });
+});
