@@ -10,9 +10,13 @@ const groupOf = (component: Component) => component.replaceAll('-', '_');
  * An Ansible inventory of a cluster, as a document for YAML: a host for each node, with where its services listen; a
  * group for each component; and the cluster's addresses as variables of all hosts. Tasks run on this machine, since
  * nodes in Docker have no Python, and their connection would need a collection that Ansible doesn't come with.
+ * @param inNodes connects to the nodes' containers instead; exactly the inventory of 57d14b0 and b77af15
  */
-export function inventory(plan: ClusterPlan): object {
-  const hosts = Object.fromEntries(plan.nodes.map((node) => [node.name, hostVariables(plan, node)]));
+export function inventory(plan: ClusterPlan, { inNodes = false } = {}): object {
+  const connection = inNodes ? nodeConnection : localConnection;
+  const hosts = Object.fromEntries(
+    plan.nodes.map((node) => [node.name, { ...connection(plan, node), ...hostVariables(node) }]),
+  );
   const present = componentsIn(plan);
   const children = Object.fromEntries(
     present.map((component) => [groupOf(component), { hosts: membersOf(plan, (node) => hasService(node, component)) }]),
@@ -20,8 +24,9 @@ export function inventory(plan: ClusterPlan): object {
   return {
     all: {
       vars: {
-        ansible_connection: 'local',
-        ansible_python_interpreter: '{{ ansible_playbook_python }}',
+        ...(inNodes
+          ? {}
+          : { ansible_connection: 'local', ansible_python_interpreter: '{{ ansible_playbook_python }}' }),
         devcluster_name: plan.name,
         devcluster_domain: plan.domain,
         zk_hosts: plan.endpoints.zookeeper,
@@ -34,12 +39,24 @@ export function inventory(plan: ClusterPlan): object {
   };
 }
 
-function hostVariables(plan: ClusterPlan, node: NodePlan): Record<string, unknown> {
-  const { address, ports, published } = node.site;
+function localConnection(plan: ClusterPlan, node: NodePlan): Record<string, string> {
+  return {
+    ansible_connection: 'local',
+    ansible_host: node.site.published['mesos-agent'].host,
+    ...(plan.runtime === 'docker' ? { node_container: nodeContainerName(plan.name, node.name) } : {}),
+  };
+}
+
+function nodeConnection(plan: ClusterPlan, node: NodePlan): Record<string, string> {
+  return plan.runtime === 'docker'
+    ? { ansible_connection: 'community.docker.docker', ansible_host: nodeContainerName(plan.name, node.name) }
+    : { ansible_connection: 'local', ansible_host: node.site.address };
+}
+
+function hostVariables(node: NodePlan): Record<string, unknown> {
+  const { address, ports } = node.site;
   const own = components.filter((component) => hasService(node, component));
   return {
-    ansible_host: published['mesos-agent'].host,
-    ...(plan.runtime === 'docker' ? { node_container: nodeContainerName(plan.name, node.name) } : {}),
     node_address: address,
     ...Object.fromEntries(own.map((component) => [`${groupOf(component)}_port`, ports[portsOf(component)[0]!]])),
     ...Object.fromEntries(Object.entries(node.attributes).map(([name, value]) => [`attribute_${name}`, value])),

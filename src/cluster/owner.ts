@@ -11,7 +11,8 @@ export interface ClusterOwner extends ProcessIdentity {
    * folder.
    * @deprecated Only 57d14b0 reads it.
    */
-  since: string;
+  // biome-ignore lint/suspicious/noExplicitAny: programs for b77af15 leave it out, and others read it as a string
+  since?: any;
   /** The boot that its start time counts from, where the system counts it so. */
   boot?: string;
 }

@@ -46,6 +46,14 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(left ?? []).toEqual([]);
   });
 
+  it('says that an inventory runs tasks on this machine, unless it connects to the nodes', async () => {
+    const local = await place.run('generate', 'inventory');
+    expect(local.stdout).toContain('ansible_connection: local');
+    expect(local.stderr).toContain('runs tasks on this machine');
+    const inNodes = await place.run('generate', 'inventory', '--in-nodes');
+    expect([inNodes.stdout, inNodes.stderr]).toEqual([expect.stringContaining('community.docker.docker'), '']);
+  });
+
   it('builds the source into an image named by the commit, and deploys it with its secrets', async () => {
     const { ended } = place.start(['secret', 'set', '/team/db'], {}, planted);
     expect((await ended).code).toBe(0);

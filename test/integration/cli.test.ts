@@ -132,7 +132,12 @@ describe('before there is a cluster', () => {
   it('generate config writes a configuration that is accepted, once', async () => {
     expect((await place.run('generate', 'config', '-o', 'made.yml')).code).toBe(0);
     const again = await place.json<{ nodes: unknown[] }>('generate', 'config', '--config', 'made.yml');
-    expect(again.nodes).toHaveLength(3);
+    expect(again.nodes).toMatchObject([{ ports: 100 }, { ports: 100 }, { ports: 100 }]);
+    const yaml = async (runtime: string) =>
+      (await place.start(['generate', 'config'], { DEVCLUSTER_RUNTIME: runtime }).ended).stdout;
+    expect(await yaml('process')).toContain('ports: 100');
+    // Docker may have a lower default, which the file would override.
+    expect(await yaml('auto')).not.toContain('ports: 100');
     expect((await place.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
   });
 

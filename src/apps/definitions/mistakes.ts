@@ -37,6 +37,8 @@ interface Mistake extends FieldErrors {
   file: string;
   line?: number;
   column?: number;
+  /** Marathon's own messages, such as `error.min`, where `errors` has explanations instead. */
+  reported?: readonly string[];
 }
 
 /** The questions that Marathon is asked before a deployment. */
@@ -64,8 +66,13 @@ export async function refuseMistakes(
   );
   throw new DevclusterError('usage', 'MARATHON_INVALID', ['Marathon refuses this definition:', ...lines].join('\n'), {
     hint: adviceOn(lines.join('\n'), ''),
-    details: { status: 422, message: 'Object is not valid', details: mistakes },
+    details: { status: 422, message: 'Object is not valid', details: mistakes.map(withReported) },
   });
+}
+
+/** Programs look for Marathon's messages in `errors` or, since 7d0d0a0, for their explanations. */
+function withReported({ reported = [], ...mistake }: Mistake): Mistake {
+  return { ...mistake, errors: [...new Set([...reported, ...mistake.errors])] };
 }
 
 /** Several apps may share a mistake by an alias. */
@@ -110,7 +117,10 @@ function mistakesIn(definitions: Definitions, surroundings: Surroundings): Mista
     definitions[kind].flatMap((definition, index) => {
       const errors =
         kind === 'apps' ? errorsOf(definition, rootPath, surroundings) : errorsInGroup(definition, surroundings);
-      return explainErrors(errors, definition).map((each) => placed(each, { file: definitions, kind, index }));
+      return explainErrors(errors, definition).map((each) => ({
+        ...placed(each, { file: definitions, kind, index }),
+        reported: errors.flatMap((error) => (error.path === each.path ? error.errors : [])),
+      }));
     }),
   );
 }

@@ -58,6 +58,8 @@ export interface FailedDeployment {
   troubles: readonly Trouble[];
   /** @deprecated Use `troubles`. */
   failedTask?: FailedTask | undefined;
+  /** @deprecated Use the `lines` of `troubles`. */
+  log?: readonly string[];
 }
 
 export function isFailedDeployment(error: unknown): error is DevclusterError & { details: FailedDeployment } {
@@ -258,6 +260,15 @@ function failure(
         : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
           ? `Its data stays there, and Marathon starts it when the node is back. \`devcluster remove ${hopeless.app}\` gives the data up.`
           : `Marathon goes on trying. Correct the definition and deploy it again, or end it with \`devcluster remove ${hopeless?.app ?? names}\`.`,
-    details,
+    details: { ...details, ...logOf(troubles) },
   });
+}
+
+/** The output of a task that has ended, in the form of 57d14b0. */
+function logOf(troubles: readonly Trouble[]): Pick<FailedDeployment, 'log'> {
+  const ended = troubles.find((trouble) => trouble.kind === 'ended');
+  if (!ended || ended.lines.length === 0) return {};
+  return {
+    log: [`The last lines of the task of ${ended.app} that failed:`, ...ended.lines.map((line) => `  ${line}`)],
+  };
 }

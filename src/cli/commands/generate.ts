@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type ScalarTag, stringify } from 'yaml';
+import { nodeDefaults } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
@@ -19,6 +20,10 @@ interface Generated {
 /** `generate WHAT`: prints what devcluster would run, or writes it to files. */
 export async function run(context: Context<'generate'>): Promise<void> {
   const what = context.arguments.what;
+  if (context.options.inNodes && what !== 'inventory')
+    throw new DevclusterError('usage', 'USAGE', `generate ${what} has no --in-nodes`, {
+      hint: 'Only `devcluster generate inventory` does.',
+    });
   if (what === 'kubernetes') return (await import('../kubernetes.ts')).generateKubernetes(context);
   if (context.arguments.file.length + (context.options.app ?? []).length > 0)
     throw new DevclusterError('usage', 'USAGE', `generate ${what} takes no definitions`, {
@@ -46,9 +51,11 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
   /** The configuration as it would be used, with all defaults. */
   async config(context) {
     const { config } = await readConfiguration(context);
-    const document = toRaw(config);
+    const document = toRaw(config, nodeDefaults.ports);
+    // Where Docker publishes each port, the default is lower, and a file that is used later must not raise it.
+    const file = config.runtime === 'process' ? document : toRaw(config);
     const heading = '# devcluster.yml; schema/devcluster.schema.json of the package describes every key.';
-    return { document, text: `${heading}\n${toYaml(document)}` };
+    return { document, text: `${heading}\n${toYaml(file)}` };
   },
   /** The cluster for docker-compose, to run without devcluster. */
   async compose(context) {
@@ -62,7 +69,12 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
   async inventory(context) {
     const { plan } = await openCluster(context);
     const { inventory } = await import('../inventory.ts');
-    const document = inventory(plan);
+    const { inNodes = false } = context.options;
+    const document = inventory(plan, { inNodes });
+    if (plan.runtime === 'docker' && !inNodes)
+      context.progress.warn(
+        "With this inventory, Ansible runs tasks on this machine. To run them in the nodes' containers, add --in-nodes.",
+      );
     const heading = `# Ansible inventory of the cluster '${plan.name}': ansible-playbook -i inventory.yml …`;
     return { document, text: `${heading}\n${toYaml(document)}` };
   },
@@ -86,11 +98,11 @@ const refusedByPython: ScalarTag = {
 };
 
 /** Converts the configuration to the form of its file. */
-function toRaw({ nodes, components, ...config }: ClusterConfig): Record<string, unknown> {
+function toRaw({ nodes, components, ...config }: ClusterConfig, defaultPorts?: number): Record<string, unknown> {
   return {
     version: 1,
     ...config,
-    nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts })),
+    nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts ?? defaultPorts })),
     components: Object.fromEntries(
       Object.entries(components).filter(([, component]) => JSON.stringify(component) !== '{"env":{},"flags":{}}'),
     ),

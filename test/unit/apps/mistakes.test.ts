@@ -36,6 +36,19 @@ async function refusal(files: Record<string, string>, client = marathon()): Prom
   );
 }
 
+it("an error's details have Marathon's own messages, and then their explanations", async () => {
+  const refused = refuseMistakes(marathon(), [toDefinitions('app.json', { id: 'Inv', cpus: -1 })]);
+  await expect(refused).rejects.not.toThrow('error.');
+  await expect(refused).rejects.toMatchObject({
+    details: {
+      details: expect.arrayContaining([
+        expect.objectContaining({ path: '/id', errors: ['error.pattern', expect.stringContaining('write /inv')] }),
+        expect.objectContaining({ path: '/cpus', errors: ['error.min', '-1 is too small'] }),
+      ]),
+    },
+  });
+});
+
 describe('a folder with mistakes', () => {
   it('is refused as a whole, with the place of each', async () => {
     const files = {
