@@ -1,0 +1,106 @@
+// What commands print with --json, errors included, reduced to exit codes and the types of fields.
+// record-interface.mjs records that for a release, and test/integration/released-outputs.test.ts compares.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+const sleeper = { cmd: 'echo started; exec sleep 1000', cpus: 0.1, mem: 16 };
+const files = {
+  'web.json': { ...sleeper, id: '/shop/web', labels: { team: 'shop' }, portDefinitions: [{ port: 0, name: 'http' }] },
+  'changed.json': { ...sleeper, id: '/shop/web', mem: 32 },
+  'invalid.json': { id: 'Inv', cpus: -1 },
+  'oversized.json': { ...sleeper, id: '/oversized', cpus: 1000 },
+  'failing.json': { ...sleeper, id: '/failing', cmd: 'echo broken >&2; exit 3', healthChecks: [{ protocol: 'TCP' }] },
+  'wrong.yml': { nodes: 'many' },
+};
+
+/** Command lines in their order. A remark after `#` tells repeated ones apart. Add lines, but change none. */
+const commands = [
+  'version',
+  'status # no cluster',
+  'apps # no cluster',
+  'generate config',
+  'generate config --config wrong.yml',
+  'up --nodes 1 --no-samples',
+  'list',
+  'env',
+  'open',
+  'generate inventory',
+  'secret set PASSWORD',
+  'secret list',
+  'target add shared http://127.0.0.1:1',
+  'target list',
+  'samples list',
+  'catalog list',
+  'deploy web.json --dry-run',
+  'deploy web.json',
+  'status',
+  'apps --tasks',
+  'logs /shop/web',
+  'dns marathon.mesos',
+  'diff changed.json',
+  'scale /shop/web 2',
+  'update /shop/web --set mem=24',
+  'history /shop/web',
+  'remove /shop/web',
+  'deploy changed.json --no-wait',
+  'scale /unknown 1',
+  'scale /shop/web many',
+  'deploy missing.json',
+  'deploy invalid.json',
+  'deploy failing.json --timeout 30',
+  'remove /failing --force',
+  'deploy oversized.json --timeout 10',
+  'scale /oversized 2 --timeout 10',
+  'support-bundle -o bundle.tgz',
+  'node kill node-9',
+  'stop node-1/marathon',
+  'status # no leader',
+  'down',
+  'prune',
+];
+
+/**
+ * Runs all commands on a new cluster of local processes.
+ * @param {{ folder: string, run(args: string[], input: string): Promise<{ code: number, stdout: string }> }} place
+ * @returns {Promise<Record<string, Record<string, string[]>>>} for each command line, the types by the fields' paths
+ */
+export async function shapesOfOutputs({ folder, run }) {
+  for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), JSON.stringify(content));
+  const shapes = {};
+  for (const line of commands) {
+    const { code, stdout } = await run([...line.split(' #')[0].split(' '), '--json', '--yes'], 's3cret');
+    if (line.startsWith('up ') && code !== 0) throw new Error(`devcluster ${line}: ${stdout}`);
+    shapes[line] = shapeOf(code, stdout);
+  }
+  return shapes;
+}
+
+/** @returns such as `{ 'exit code': ['0'], '.nodes[].name': ['string'] }`; an error's code counts as a type */
+export function shapeOf(code, stdout) {
+  const shape = { 'exit code': [String(code)] };
+  const add = (path, value) => {
+    // Only a busy machine gives that.
+    if (path === '.nodes[].warning') return;
+    const type = value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
+    shape[path] = [...new Set([...(shape[path] ?? []), path === '.error.code' ? value : type])].sort();
+    if (type === 'array') for (const item of value) add(`${path}[]`, item);
+    if (type === 'object') for (const [name, member] of Object.entries(value)) add(`${path}.${name}`, member);
+  };
+  // A result is indented, and a stream has a document on each line.
+  for (const text of stdout.split(/\n(?=[[{])/)) if (text.trim() !== '') add('', JSON.parse(text));
+  return shape;
+}
+
+/** @returns a line for each field that is gone or has a new type. New fields and commands are no difference. */
+export function differences(released, now) {
+  return Object.entries(released).flatMap(([line, shape]) => {
+    const gone = Object.keys(shape).filter((path) => !now[line]?.[path]);
+    const isInGone = (path) => gone.some((outer) => path.startsWith(`${outer}.`) || path.startsWith(`${outer}[`));
+    return Object.entries(shape).flatMap(([path, types]) => {
+      const found = now[line]?.[path];
+      if (!found) return isInGone(path) ? [] : [`${line}: ${path} is gone`];
+      if (found.every((type) => types.includes(type))) return [];
+      return [`${line}: ${path} is ${found.join(' or ')}, not ${types.join(' or ')}`];
+    });
+  });
+}
