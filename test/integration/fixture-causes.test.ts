@@ -170,6 +170,18 @@ describe('with fake timers and HTTP mocks, the log of a failed test has what its
 });
 
 describe('mocks', () => {
+  it.skipIf(without('jest-29'))("loading the library again and again doesn't multiply Jest 29's hooks", async () => {
+    const output = await runIn('reloaded', ['../node_modules/jest-29/bin/jest.js', '--testTimeout=60000'], {
+      'jest.config.js': 'module.exports = { transform: {} };',
+      'again.test.js': `test('loads', () => {
+          for (let i = 0; i < 6; i++) jest.isolateModules(() => require('devcluster'));
+          const state = Object.getOwnPropertySymbols(globalThis).find((key) => key.description === 'JEST_STATE_SYMBOL');
+          expect(globalThis[state].rootDescribeBlock.hooks.length).toBeLessThan(30);
+        });`,
+    });
+    expect(output).toMatch(/Tests: +1 passed/);
+  });
+
   it("node:test's fake timers from before the import are named at once", async () => {
     const output = await runIn('early', ['early.js'], {
       'early.js': `require('node:test').mock.timers.enable();
