@@ -139,6 +139,23 @@ export const appCommands = [
     options: waiting,
   },
   {
+    name: 'trash',
+    group: 'apps',
+    summary: 'list, restore or delete the data of removed apps',
+    arguments: [
+      { name: 'action', summary: 'default: list', choices: ['list', 'restore', 'empty'] },
+      { name: 'app', summary: 'an app or a pod; list and empty: also a group, default: all' },
+    ],
+    options: [
+      { flags: '--id <id>', summary: 'restore and empty: one removal from the list; restore takes the newest' },
+      timeout,
+      waitOrForce[1],
+    ],
+    details: `restore deploys the app if it is gone, stops it, moves the data into its volumes, and starts it. What these held goes to
+the trash. If it is interrupted, run it again.`,
+    examples: ['devcluster trash restore /catalog/postgres', 'devcluster trash empty'],
+  },
+  {
     name: 'exec',
     group: 'apps',
     summary: 'run a command in a task or on a node',
@@ -251,7 +268,7 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { ...timeout, summary: 'how long to wait, also for its image; default: 600' },
       ...waitOrForce,
     ],
-    details: `add waits until it is ready, and prints where it is. remove deletes its data too; to keep that, stop it with
+    details: `add waits until it is ready, and prints where it is. remove takes its data too (see \`trash\`); to keep that, stop it with
 \`devcluster scale /catalog/NAME 0\`.`,
     examples: [
       'devcluster catalog add postgres',

@@ -4,11 +4,24 @@ import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../
 import type { RuntimeKind } from '../config/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { DevclusterError, systemCode } from '../support/errors.ts';
+import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
 
 /** The full disk that keeps the command's cluster from working, if there is one. */
-export function findClusterDisk(context: CommandContext, runtime: RuntimeKind): Promise<FullDisk | undefined> {
-  return runtime === 'docker' ? findDockerDisk(context) : findFullDisk(statePaths(context.env).root);
+export async function findClusterDisk(context: CommandContext, runtime: RuntimeKind): Promise<FullDisk | undefined> {
+  const disk = await (runtime === 'docker' ? findDockerDisk(context) : findFullDisk(statePaths(context.env).root));
+  const trashBytes = disk && (await sizeOfTrash(context));
+  return disk && trashBytes ? { ...disk, trashBytes } : disk;
+}
+
+/** 0 if it isn't known. */
+export async function sizeOfTrash(context: CommandContext): Promise<number> {
+  try {
+    const { trashBytes } = await import('../cluster/trash.ts');
+    return await trashBytes((await openCluster(context)).plan, context.signal);
+  } catch {
+    return 0;
+  }
 }
 
 /** Nodes in Docker keep their data on the engine's disk, which can only be checked if it is on this machine. */

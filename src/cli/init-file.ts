@@ -49,7 +49,7 @@ ${line('samples')}
 # timeouts: { up: 120, service: 60, deployment: 120 }
 
 # MB for each output file of a task; MB and number of ended tasks' sandboxes on each node.
-# budgets: { output: 100, endedSandboxes: 2000, endedSandboxCount: 1000 }
+# budgets: { output: 100, endedSandboxes: 2000, endedSandboxCount: 1000, trash: 5000, trashDays: 7 }
 `;
 }
 

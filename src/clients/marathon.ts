@@ -241,7 +241,7 @@ export function adviceOn(refusal: string, path: string): string {
       : 'What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data".';
   }
   if (/persistent volumes (?:configured may not|can not be) change/i.test(refusal))
-    return 'Its processors, memory, disk and ports are reserved with its data. Remove it and deploy it again, which deletes the data, or deploy another beside it.';
+    return 'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.';
   if (/acceptedResourceRoles can only contain/.test(refusal))
     return 'Leave acceptedResourceRoles out, or give the cluster that role in devcluster.yml: MARATHON_MESOS_ROLE for marathon, and MESOS_DEFAULT_ROLE for mesos-agent.';
   if (/expected, not "\$/.test(refusal)) return shellVariables;

@@ -31,7 +31,12 @@ export function refuseConflicts(record: ClusterRecord, config: ClusterConfig): v
   const known = (component: Component) => record.config.components[component].leftOut !== 'newer';
   const [had, wanted] = [presentIn(record.config), presentIn(config).filter(known)];
   if (had.join() !== wanted.join())
-    throw conflict(record.name, `the components ${had.join(', ')}`, `the configuration asks for ${wanted.join(', ')}`);
+    throw conflict(
+      record.name,
+      `the components ${had.join(', ')}`,
+      `the configuration asks for ${wanted.join(', ')}`,
+      keepingData(record.name),
+    );
   const control = (of: ClusterConfig) => of.nodes.filter((node) => node.control).map((node) => node.name);
   const [made, asked] = [control(record.config), control(config)];
   if (made.join() !== asked.join())
@@ -39,11 +44,11 @@ export function refuseConflicts(record: ClusterRecord, config: ClusterConfig): v
       record.name,
       `the control nodes ${made.join(', ')}`,
       `the configuration has ${asked.join(', ') || 'none'}`,
-      ' Agents can be added: list them under `nodes` with `control: true` on the present control nodes.',
+      `${losingData(record.name)} Agents can be added: list them under \`nodes\` with \`control: true\` on the present control nodes.`,
     );
   const network = (of: ClusterConfig) => JSON.stringify([of.network.addresses, of.network.subnet, of.network.publish]);
   if (network(record.config) !== network(config))
-    throw conflict(record.name, 'its own addresses', 'the configuration changes `network`');
+    throw conflict(record.name, 'its own addresses', 'the configuration changes `network`', keepingData(record.name));
 }
 
 /**
@@ -92,13 +97,19 @@ function refuseSmallerAgents(record: ClusterRecord, config: ClusterConfig): void
   }
 }
 
-function conflict(name: string, madeWith: string, asked: string, more = ''): DevclusterError {
+const keepingData = (name: string) =>
+  `Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`;
+
+const losingData = (name: string) =>
+  `Undo that change, or use another name with -c. This cluster can only get it after \`devcluster down -c ${name}\`, which deletes its data for good.`;
+
+function conflict(name: string, madeWith: string, asked: string, hint = losingData(name)): DevclusterError {
   return new DevclusterError(
     'conflict',
     'CLUSTER_DIFFERS',
     `The cluster '${name}' was created with ${madeWith}, but ${asked}`,
     {
-      hint: `Use another name with -c, or create it again after \`devcluster down -c ${name}\`, which deletes its data.${more}`,
+      hint,
       details: { cluster: name },
     },
   );

@@ -2,12 +2,15 @@ import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemCode } from '../support/errors.ts';
+import { sizeText } from '../support/size-text.ts';
 
 /** A disk on which a cluster can't write. Commands print it with `--json`. */
 export interface FullDisk {
   /** A folder on it. */
   path: string;
   lacks: 'space' | 'inodes';
+  /** The size of the cluster's trash, if it has any data. */
+  trashBytes?: number;
 }
 
 /** Services that restart release a few blocks and inodes and take them again, so a full disk rarely shows 0. */
@@ -42,8 +45,11 @@ export function describeFullDisk({ path, lacks }: FullDisk): string {
 }
 
 /** Users who look for space in the cluster's own folder would delete its apps and volumes. */
-export function fullDiskHint({ path, lacks }: FullDisk): string {
+export function fullDiskHint({ path, lacks, trashBytes }: FullDisk): string {
+  const trash = trashBytes
+    ? ` The trash has ${sizeText(trashBytes)} of removed apps' data, which \`devcluster trash empty\` deletes for good.`
+    : '';
   const action =
     lacks === 'space' ? 'Free some space on that disk' : 'Remove unneeded files from that disk (`df -i` shows inodes)';
-  return `${action}, but delete nothing in ${path} by hand; \`devcluster prune\` offers what can go there. Running nodes then recover by themselves.`;
+  return `${action}, but delete nothing in ${path} by hand; \`devcluster prune\` offers what can go there.${trash} Running nodes then recover by themselves.`;
 }

@@ -40,7 +40,7 @@ export function refuseOtherOwner(
 ): void {
   if (!owner || !found || found.owner?.id === owner.id) return;
   throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `There is already a cluster '${found.name}'`, {
-    hint: `A test cluster needs a unique name: leave the name out, or run \`devcluster down -c ${found.name}\`.`,
+    hint: `A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${found.name}\` would delete that cluster's data.`,
     details: { cluster: found.name },
   });
 }

@@ -43,7 +43,7 @@ export const sections = {
   images: 'Where the images of the real programs come from',
   network: 'Addresses and names',
   timeouts: 'Timeouts',
-  budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes don't count",
+  budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes in use don't count",
 } as const;
 
 type Section = keyof typeof sections;
@@ -249,6 +249,17 @@ export const settings = {
     kind: 'count',
     default: defaultBudgets.endedSandboxCount,
     description: 'How many sandboxes of ended tasks each node keeps',
+  },
+  'budgets.trash': {
+    kind: 'megabytes',
+    default: defaultBudgets.trash,
+    description:
+      'MB for the volumes of removed apps on each node; the oldest are deleted, but never the newest removal',
+  },
+  'budgets.trashDays': {
+    kind: 'count',
+    default: defaultBudgets.trashDays,
+    description: 'How many days the volumes of removed apps are kept',
   },
 } as const satisfies Rows<Leaves> &
   Rows<In<'images'>, 'images.'> &

@@ -31,7 +31,7 @@ function addSettings<R extends StoredRecord>(record: R): R {
 
 /** Releases up to 7d0d0a0 had no budgets. */
 function addBudgets<R extends StoredRecord>(record: R): R {
-  return { ...record, config: { budgets: defaultBudgets, ...record.config } };
+  return { ...record, config: { ...record.config, budgets: { ...defaultBudgets, ...record.config.budgets } } };
 }
 
 /** Components that are newer than the cluster, such as the console for 57d14b0: it gets them at the next `up`. */

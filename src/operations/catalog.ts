@@ -3,6 +3,7 @@ import { entryId, installedAs } from '../apps/catalog/installed.ts';
 import { type EntryPlace, placeAt, placeIn } from '../apps/catalog/place.ts';
 import { type EntryWish, type PreparedEntry, prepareEntry } from '../apps/catalog/prepare.ts';
 import { changesOf } from '../apps/deployments/defined-changes.ts';
+import { isFailedDeployment } from '../apps/deployments/deployment.ts';
 import { isInRepository } from '../config/entry-names.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
@@ -12,6 +13,7 @@ import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import type { Destination } from './destination.ts';
 import { checkSecrets } from './secrets.ts';
+import { noteEarlierData } from './trash/notices.ts';
 
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
@@ -74,13 +76,19 @@ async function deployEntry(
   const { marathon } = destination;
   const [defined] = changesOf(marathon, definitions);
   const deployment = { title: `add ${id}`, apps: [id], change: defined!.change };
+  await noteEarlierData(context, destination, [definitions]);
   try {
     return await runDeployment(context, destination, deployment, { ...options, notesInstances: false });
   } catch (error) {
-    if (!isNew || !(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
-    await (definitions.apps.length > 0 ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
+    if (!(error instanceof DevclusterError) || error.code !== 'DEPLOYMENT_FAILED') throw error;
+    const isApp = definitions.apps.length > 0;
     const { kind, code, message, details } = error;
-    const hint = 'It was removed again. `devcluster catalog show` names the options of an entry.';
+    const wasChanged = isFailedDeployment(error) && error.details.apps.length > 0;
+    if (!isNew && !(isApp && wasChanged)) throw error;
+    if (isNew) await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
+    const hint = isNew
+      ? 'It was removed again. `devcluster catalog show` names the options of an entry.'
+      : `\`devcluster rollback ${id}\` goes back to its earlier options, and keeps its data.`;
     throw new DevclusterError(kind, code, message, { hint, details, cause: error });
   }
 }

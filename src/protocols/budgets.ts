@@ -6,9 +6,19 @@ export interface Budgets {
   endedSandboxes: number;
   /** The most of those on one node. */
   endedSandboxCount: number;
+  /** For the destroyed persistent volumes on one node. */
+  trash: number;
+  /** How long those are kept. */
+  trashDays: number;
 }
 
-export const defaultBudgets: Readonly<Budgets> = { output: 100, endedSandboxes: 2000, endedSandboxCount: 1000 };
+export const defaultBudgets: Readonly<Budgets> = {
+  output: 100,
+  endedSandboxes: 2000,
+  endedSandboxCount: 1000,
+  trash: 5000,
+  trashDays: 7,
+};
 
 /** In bytes, as in Mesos' resources. */
 export const megabyte = 2 ** 20;

@@ -1,5 +1,6 @@
 import { type Agent, type ClientRequest, type IncomingMessage, request as startRequest } from 'node:http';
 import { request as startTlsRequest } from 'node:https';
+import type { Readable } from 'node:stream';
 import type { Credentials } from './credentials.ts';
 import { systemCode, valueOr } from './errors.ts';
 import { closeIdleConnections, knownServer, knownServersAgent, noteUse } from './known-servers.ts';
@@ -9,6 +10,8 @@ export interface HttpCall {
   method?: string | undefined;
   headers?: Record<string, string> | undefined;
   body?: string | Buffer | undefined;
+  /** A body of unknown length, instead of `body`. If it fails, so does the call. */
+  stream?: Readable | undefined;
   /**
    * After this many milliseconds without an answer, the call fails with the code ETIMEDOUT. The body has the same limit
    * again, unless it is read as a stream.
@@ -189,7 +192,8 @@ function exchange(url: string, call: HttpCall): Promise<IncomingMessage> {
       clearTimeout(timer);
       reject(error);
     });
-    request.end(body);
+    if (call.stream) call.stream.once('error', (error) => request.destroy(error)).pipe(request);
+    else request.end(body);
   });
 }
 

@@ -166,7 +166,7 @@ describe('the catalog', () => {
     expect((await place.run('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
 
     const unasked = await place.run('catalog', 'remove', 'greeter');
-    expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('delete its data')]);
+    expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('move its data to the trash')]);
     await place.json('catalog', 'remove', 'greeter', '--yes');
     expect(await app('/catalog/greeter')).toBeUndefined();
     expect((await place.run('catalog', 'remove', 'greeter')).code).toBe(5);

@@ -10,6 +10,7 @@ import { withEntry } from '../../src/apps/catalog/find.ts';
 import { findPrograms } from '../../src/apps/catalog/programs.ts';
 import { type Cluster, type DevclusterError, type StartOptions, startCluster } from '../../src/fixture/index.ts';
 import { withZooKeeper } from '../../src/fixture/reset/state.ts';
+import { trashPath } from '../../src/protocols/trash.ts';
 import { skipped } from '../support/skipped.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
@@ -80,6 +81,15 @@ describe('a cluster of three nodes', () => {
       const sandbox = await cluster.mesos.sandbox(id).catch(() => undefined);
       if (sandbox) expect(existsSync(sandbox.directory)).toBe(false);
     }
+  });
+
+  it('leaves nothing in the trash of the data that a reset removes', async () => {
+    const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
+    await cluster.deploy(job('/data/db', { role: 'data', container: { type: 'MESOS', volumes } }));
+    const task = (await cluster.marathon.tasks()).find(({ appId }) => appId === '/data/db');
+    const { agentUrl } = await cluster.mesos.sandbox(task!.id);
+    await cluster.reset();
+    expect(await (await fetch(`${agentUrl}${trashPath}`)).json()).toEqual({ volumes: [], entries: [] });
   });
 
   it('resets to a later snapshot', async () => {

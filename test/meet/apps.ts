@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { idle, isUp, isWhole, type Known, most, type Step, small, step, volume, write, writing } from './known.ts';
+import { noteRemoved } from './trash.ts';
 import type { User } from './user.ts';
 
 /** Single apps. */
@@ -65,6 +66,6 @@ export const restarting: fc.Arbitrary<Step> = kind.map((kind) =>
 export const removing: fc.Arbitrary<Step> = kind.map((kind) =>
   step(`remove ${kind}`, has(kind), async (known, user) => {
     await user.does('remove', idOf(kind), '--yes');
-    known.runs.delete(idOf(kind));
+    await noteRemoved(known, user, idOf(kind));
   }),
 );

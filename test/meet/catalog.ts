@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { isWhole, type Known, type Step, small, step, volume, write, writing } from './known.ts';
+import { noteRemoved } from './trash.ts';
 import type { User } from './user.ts';
 
 /** An entry of the user's own, which keeps data. */
@@ -32,7 +33,7 @@ export const removingEntry: fc.Arbitrary<Step> = fc.constant(
     (known) => isWhole(known) && known.runs.has(id),
     async (known, user) => {
       await user.does('catalog', 'remove', 'notes', '--yes');
-      known.runs.delete(id);
+      await noteRemoved(known, user, id);
     },
   ),
 );

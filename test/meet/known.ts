@@ -17,6 +17,8 @@ export interface Run {
 export interface Known {
   /** By id. */
   runs: Map<string, Run>;
+  /** What ran with the data that is in the trash, by the id there. */
+  trash: Map<string, { app: string; run: Run }>;
   /** What happened to the node that is away, if one is. */
   away: string | undefined;
   stopped: boolean;
@@ -30,6 +32,7 @@ export interface Known {
 
 export const newCluster = (): Known => ({
   runs: new Map(),
+  trash: new Map(),
   away: undefined,
   stopped: false,
   changes: 0,

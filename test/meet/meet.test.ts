@@ -6,6 +6,7 @@ import { playDay } from './day.ts';
 import type { Step } from './known.ts';
 import { canHaveLaptop } from './laptop.ts';
 import { steps } from './steps.ts';
+import { trashSteps } from './trash.ts';
 import type { Machine } from './user.ts';
 
 const seconds = Number(process.env.DEVCLUSTER_MEET_SECONDS ?? 0);
@@ -28,7 +29,7 @@ const title = 'whatever a user does, and whichever node is lost meanwhile, the c
 if (seconds > 0)
   test(title, { timeout: 0 }, async () => {
     const machine = inDocker ? 'docker' : noLaptop ? 'process' : 'laptop';
-    const choice = noLaptop ? steps : [...steps, ...Array(12).fill(laptopConditions)];
+    const choice = [...steps, ...trashSteps, ...(noLaptop ? [] : Array(12).fill(laptopConditions))];
     const end = performance.now() + seconds * 1000;
     for (let seed = firstSeed; performance.now() < end; seed++) {
       process.stdout.write(`seed ${seed}\n`);

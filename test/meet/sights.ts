@@ -2,6 +2,7 @@ import { hasOldTasks } from '../../src/apps/troubles/cause.ts';
 import type { PodStatus } from '../../src/protocols/marathon/pods.ts';
 import type { AppInfo } from '../../src/protocols/marathon/types.ts';
 import type { Known, Run } from './known.ts';
+import { seesTrash } from './trash.ts';
 import type { User } from './user.ts';
 
 /** What always holds once a cluster is quiet: all that can run does, as it was last told, and with its data. */
@@ -28,6 +29,7 @@ export async function seesEverything(known: Known, user: User): Promise<void> {
     const isRight = cpus.every((each) => each === known.cpus) && (known.away !== undefined || cpus.length === 3);
     return isRight ? undefined : `they offer ${cpus} instead of ${known.cpus} each`;
   });
+  await seesTrash(known, user);
   for (const [id, { firstRow, instances }] of expected)
     if (firstRow !== undefined && instances > 0)
       await user.sees(`the data of ${id}`, async () => {

@@ -40,7 +40,8 @@ export function groupDefinition(answer: GroupInput): GroupInput {
   };
 }
 
-function definitionOf(answer: object): AppInput {
+/** The definition that a request would need to restore an app or a pod. */
+export function definitionOf(answer: object): AppInput {
   // Of a pod, Marathon mostly tells the status.
   if ('spec' in answer && answer.spec) return answer.spec as AppInput;
   return Object.fromEntries(Object.entries(answer).filter(([key]) => !answersOnly.includes(key))) as AppInput;

@@ -24,7 +24,8 @@ export async function deployCompletely(
   const { proof, timeoutMs, onProgress } = options;
   const deadline = performance.now() + timeoutMs;
   const earlier = (await client.deployments()).map(appsOf);
-  const complete = async ({ apps }: DeploymentEnd): Promise<DeploymentEnd> => {
+  const complete = async (end: DeploymentEnd): Promise<DeploymentEnd> => {
+    const { apps } = end;
     const cancelled = earlier.filter((others) => others.some((id) => apps.includes(id)));
     const roots = [...proof.apps, ...cancelled.flat()];
     const all = new Set(apps);
@@ -41,7 +42,7 @@ export async function deployCompletely(
       all.add(id);
       if (state === 'failed') return { state, apps: [...all], reason };
     }
-    return { state: 'success', apps: [...all] };
+    return { ...end, apps: [...all] };
   };
   return deployAndWait(client, () => submit(change), { ...options, complete });
 }

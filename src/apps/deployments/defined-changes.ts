@@ -1,4 +1,4 @@
-import type { AppInput, Force, MarathonClient } from '../../clients/marathon.ts';
+import type { AppInput, Force, GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { type Definitions, isPod } from '../definitions/definition.ts';
 import { findPod } from '../find-pod.ts';
@@ -8,6 +8,8 @@ import type { Change } from './unlocked-change.ts';
 export interface DefinedChange {
   apps: string[];
   change: Change;
+  /** The group that it replaces, which may remove apps. */
+  group?: GroupInput;
 }
 
 /** All apps of a file change in one deployment; each pod and each group needs its own. */
@@ -23,7 +25,7 @@ export function changesOf(
   return [
     ...(first ? [{ apps: others.map(({ id }) => id), change: ofApps }] : []),
     ...pods.map((pod) => ({ apps: [pod.id], change: (force: Force) => putPod(marathon, pod, force) })),
-    ...groups.map((group) => ({ apps: [group.id], change: (force: Force) => marathon.putGroup(group, force) })),
+    ...groups.map((group) => ({ apps: [group.id], group, change: (force: Force) => marathon.putGroup(group, force) })),
   ];
 }
 

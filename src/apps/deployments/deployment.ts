@@ -1,14 +1,14 @@
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
-import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
+import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { retry } from '../../support/retry.ts';
 import { untilAborted } from '../../support/settle.ts';
 import { askMarathon } from '../troubles/ask.ts';
 import { hasOldTasks, type MarathonAnswers } from '../troubles/cause.ts';
 import { type Evidence, findTroubles, type Trouble } from '../troubles/trouble.ts';
-import { type DeploymentCourse, type DeploymentEnd, followDeployment, watchEvents } from './events.ts';
+import { type DeploymentCourse, type DeploymentEnd, followDeployment, stoppedBy, watchEvents } from './events.ts';
 import type { FailedTask } from './failed-task.ts';
 
 /** How a deployment ended, as `deploy --json` prints it. */
@@ -112,7 +112,7 @@ export async function deployAndWait(
       options.proof?.evidence.nodeAt,
     );
     const deadline = started + options.timeoutMs;
-    const wait = { client, result, affected, removed: removedBy(plan), isOurs, course, deadline, options };
+    const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options };
     const end = await untilAborted(awaitProof(wait, signal), signal);
     const seconds = Math.round((performance.now() - started) / 10) / 100;
     const { failedTask } = course;
@@ -224,12 +224,8 @@ function endBySight(
     const now = apps.find((each) => each.id === id) ?? pods.find((each) => each.id === id)?.spec;
     return now ? now.version >= version : removed.includes(id);
   });
-  return { apps: [...affected], ...(isDone ? { state: 'success' } : { state: 'failed', reason: 'it was cancelled' }) };
-}
-
-function removedBy(plan: DeploymentInfo | undefined): string[] {
-  const actions = plan?.steps.flatMap((step) => step.actions) ?? [];
-  return actions.flatMap(({ action, app, pod }) => (/^Stop/.test(action) ? (app ?? pod ?? []) : []));
+  if (!isDone) return { apps: [...affected], state: 'failed', reason: 'it was cancelled' };
+  return { apps: [...affected], state: 'success', ...(removed.length > 0 && { removed: [...removed] }) };
 }
 
 /** @param isAlone whether no Marathon answers */
@@ -258,8 +254,8 @@ function failure(
           ? 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.'
           : `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
         : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
-          ? `Its data stays there, and Marathon starts it when the node is back. \`devcluster remove ${hopeless.app}\` gives the data up.`
-          : `Marathon goes on trying. Correct the definition and deploy it again, or end it with \`devcluster remove ${hopeless?.app ?? names}\`.`,
+          ? 'Its data stays there, and Marathon starts it when the node is back.'
+          : `Marathon goes on trying. Correct the definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`,
     details: { ...details, ...logOf(troubles) },
   });
 }

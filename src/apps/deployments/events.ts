@@ -1,5 +1,5 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
-import type { DeploymentResult, MarathonEvent } from '../../protocols/marathon/types.ts';
+import type { DeploymentInfo, DeploymentResult, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { isTerminal, type TaskState } from '../../protocols/mesos/types.ts';
 import { contention, fairTime } from '../../support/contention.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -15,6 +15,8 @@ export interface DeploymentEnd {
   state: 'success' | 'failed';
   /** The apps and pods that it affected. */
   apps: string[];
+  /** Those of them that it removed; absent if none. */
+  removed?: string[];
   reason?: string;
 }
 
@@ -169,6 +171,14 @@ function endIn(event: MarathonEvent, id: string): DeploymentEnd | undefined {
   if (event.id !== id) return undefined;
   const touched = event.plan.steps.flatMap((step) => step.actions.map((action) => action.app ?? action.pod ?? ''));
   const apps = [...new Set(touched)];
-  if (event.eventType === 'deployment_success') return { state: 'success', apps };
+  const removed = stoppedBy(event.plan);
+  if (event.eventType === 'deployment_success')
+    return { state: 'success', apps, ...(removed.length > 0 && { removed }) };
   return { state: 'failed', apps, reason: event.reason ?? 'it was cancelled by another one' };
+}
+
+/** The apps and pods that a deployment removes. */
+export function stoppedBy(plan: Pick<DeploymentInfo, 'steps'> | undefined): string[] {
+  const actions = plan?.steps.flatMap((step) => step.actions) ?? [];
+  return actions.flatMap(({ action, app, pod }) => (/^Stop/.test(action) ? (app ?? pod ?? []) : []));
 }

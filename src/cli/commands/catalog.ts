@@ -9,11 +9,13 @@ import {
 } from '../../apps/catalog/installed.ts';
 import { placeAt } from '../../apps/catalog/place.ts';
 import { prepareEntry } from '../../apps/catalog/prepare.ts';
+import { isRestorable } from '../../apps/trash/loss.ts';
 import { askMarathon } from '../../apps/troubles/ask.ts';
 import { findTroubles, type Trouble } from '../../apps/troubles/trouble.ts';
 import { addEntry, entryPlace, entryTimeoutSeconds, inTurn } from '../../operations/catalog.ts';
 import { runDeployment } from '../../operations/deploy/deploy.ts';
 import { type Destination, evidenceAt } from '../../operations/destination.ts';
+import { announceLosses } from '../../operations/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
@@ -93,7 +95,9 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     });
   };
   const there = await find();
-  const what = there.keepsData ? `Remove ${id} and delete its data` : `Remove ${id}`;
+  const losses = await announceLosses(context, destination, [id]);
+  const data = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
+  const what = there.keepsData ? `Remove ${id} and ${data}` : `Remove ${id}`;
   if (there.keepsData && !destination.remote) await confirm(context, `${what}?`);
   await confirmChange(context, destination, what);
   const title = `remove ${id}`;

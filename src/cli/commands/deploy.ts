@@ -1,7 +1,7 @@
 import { deployPlanned, planDeployment } from '../../operations/deploy/plan.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
-import { formatChanges } from '../deploying/changes-text.ts';
+import { formatChanges, formatPlan } from '../deploying/changes-text.ts';
 import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
 import { planOptions } from '../deploying/plan-options.ts';
@@ -18,7 +18,7 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   const planned = await planDeployment(context, destination, await planOptions(context, !dryRun));
   const { changes } = planned;
   if (dryRun) {
-    context.output.result({ changes }, formatChanges(changes, context.output.style));
+    context.output.result({ changes }, formatPlan(planned, context.output.style));
     return 0;
   }
   if (changes.some(({ change }) => change !== 'create'))

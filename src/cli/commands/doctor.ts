@@ -2,6 +2,7 @@ import { type DoctorInput, runChecks } from '../../cluster/doctor/doctor.ts';
 import { loadConfig } from '../../config/load.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
+import { sizeOfTrash } from '../full-disk.ts';
 import { clusterContext } from '../open-cluster.ts';
 
 /** The configuration's settings for images; if it can't be read, other commands report that. */
@@ -19,6 +20,7 @@ export async function run(context: Context<'doctor'>): Promise<number> {
   const { records } = clusterContext(context);
   const checks = await runChecks({
     root: records.paths.root,
+    trashBytes: () => sizeOfTrash(context),
     env: context.env,
     network: context.options.network === true,
     ...(await configured(context)),

@@ -10,8 +10,12 @@ export async function run(context: Context<'down'>): Promise<void> {
   if (context.options.all === true) {
     if (context.globals.cluster !== undefined)
       throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
+    const names = await clusters.records.names();
     const removed = await downAll(clusters, options);
-    context.output.result({ removed }, removed.length > 0 ? `Removed ${removed.join(', ')}.` : 'There was no cluster.');
+    const hadData = names.length > 0 && !options.keepData;
+    const none = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
+    const data = options.keepData ? 'Their data is kept for the next `up`.' : 'Their data is deleted.';
+    context.output.result({ removed }, removed.length > 0 ? `Removed ${removed.join(', ')}. ${data}` : none);
     return;
   }
   const name = await clusterName(context);
@@ -23,5 +27,5 @@ export async function run(context: Context<'down'>): Promise<void> {
 function describeRemoval(name: string, removed: boolean, wasKept: boolean, keepData: boolean): string {
   if (!removed && !wasKept) return `There was no cluster '${name}'.`;
   if (keepData) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
-  return removed ? `The cluster '${name}' is removed.` : `The kept data of '${name}' is removed.`;
+  return removed ? `The cluster '${name}' is removed. Its data is deleted.` : `The kept data of '${name}' is removed.`;
 }

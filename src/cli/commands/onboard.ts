@@ -99,7 +99,7 @@ async function end(context: Context<'onboard'>, steps: readonly StepReport[], co
           ...(app ? [`  ${`devcluster logs ${app} -f`.padEnd(32)} what an app writes`] : []),
           '  devcluster deploy                after a change of marathon.json',
           '  devcluster secret set NAME       for {{secret.NAME}} in a definition',
-          '  devcluster down                  remove the cluster',
+          '  devcluster down                  remove the cluster and its data',
         ]
       : ['', 'Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.'];
   context.output.result({ steps, ok: code === exitCodes.ok }, next.join('\n'));

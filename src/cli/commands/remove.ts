@@ -1,4 +1,5 @@
 import { removalOf } from '../../apps/deployments/removal.ts';
+import { announceLosses } from '../../operations/trash/notices.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
@@ -13,5 +14,6 @@ export async function run(context: Context<'remove'>): Promise<number> {
     });
   const destination = await openApps(context);
   const change = await removalOf(destination.marathon, id);
+  await announceLosses(context, destination, [id]);
   return changeApps(context, destination, { title: `remove ${id}`, apps: [], change }, id);
 }

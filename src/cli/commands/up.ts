@@ -70,13 +70,15 @@ function summary(result: UpResult, deployed: readonly Deployed[], troubles: read
   const { record, runtime, leaders, outcome, seconds } = result;
   // A new cluster's choice was explained when it was made.
   const explained = outcome === 'created' && record.config.engine === 'auto';
+  const outcomes = deployed.filter((each) => 'state' in each);
+  const removed = outcomes.flatMap((each) => each.removed ?? []);
+  const apps = outcomes.flatMap((each) => each.apps).filter((app) => !removed.includes(app));
   const what =
     outcome === 'unchanged'
-      ? 'is ready; nothing had to be changed'
+      ? `is ready; ${apps.length + removed.length > 0 ? 'only apps were changed' : 'nothing had to be changed'}`
       : `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
   const present = componentsIn(record.plan);
   const runsApps = forApps.every((component) => present.includes(component));
-  const apps = deployed.flatMap((each) => ('state' in each ? each.apps : []));
   return [
     `${style.bold(`Cluster '${record.name}'`)} ${what}`,
     ...(explained ? [] : [style.dim(programsOf(record.plan))]),
@@ -84,6 +86,7 @@ function summary(result: UpResult, deployed: readonly Deployed[], troubles: read
     formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style),
     ...formatAccessNotes(accessNotesOf(record, runtime), style),
     ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
+    ...(removed.length > 0 ? ['', formatList('Removed:', removed)] : []),
     ...(troubles.length > 0 ? ['', ...formatTroubles(troubles, style)] : []),
     '',
     'Try next:',
@@ -91,6 +94,6 @@ function summary(result: UpResult, deployed: readonly Deployed[], troubles: read
     '  devcluster status',
     ...(runsApps ? ['  devcluster apps', nextStep(outcome, apps[0])] : ['  devcluster logs -f']),
     `  eval "$(devcluster env)"`,
-    '  devcluster down',
+    '  devcluster down  # deletes its data too',
   ].join('\n');
 }

@@ -1,21 +1,30 @@
-import type { AppChange, Difference } from '../../apps/deployments/differences.ts';
+import type { Difference } from '../../apps/deployments/differences.ts';
+import { describeLoss } from '../../apps/trash/loss.ts';
+import type { PlannedChange, PlannedDeployment } from '../../operations/deploy/plan.ts';
 import type { Style } from '../spec.ts';
 
 const longest = 60;
 
 /** The changes of a deployment as text: a line for each app, followed by a line for each of its fields. */
-export function formatChanges(changes: readonly AppChange[], style: Style): string {
+export function formatChanges(changes: readonly PlannedChange[], style: Style): string {
   return changes
     .flatMap((each) => [heading(each, style), ...each.differences.map((one) => line(one, style))])
     .join('\n');
 }
 
-function heading({ id, change }: AppChange, style: Style): string {
+/** The changes, and what they do to data. */
+export function formatPlan({ changes, losses }: PlannedDeployment, style: Style): string {
+  return [formatChanges(changes, style), ...losses.map(describeLoss)].join('\n');
+}
+
+const dataText = { trash: ', with its data', deleted: ", and its data can't be restored" };
+
+function heading({ id, change, data }: PlannedChange, style: Style): string {
   switch (change) {
     case 'create':
       return `${style.green('+')} ${style.bold(id)} is new`;
     case 'remove':
-      return `${style.red('-')} ${style.bold(id)} is removed`;
+      return `${style.red('-')} ${style.bold(id)} is removed${data ? dataText[data] : ''}`;
     case 'update':
       return `${style.yellow('~')} ${style.bold(id)} changes`;
     case 'none':

@@ -53,16 +53,23 @@ export function reportDeployments(context: CommandContext, results: readonly Dep
   const failed = results.filter(
     (result): result is DeploymentOutcome => 'state' in result && result.state === 'failed',
   );
-  const done = removed === undefined ? 'deployed' : 'removed';
-  const named = (apps: readonly string[]) =>
-    apps.filter((app) => removed === undefined || isWithin(app, removed)).join(', ');
   const text = results.map((result) =>
     'state' in result
-      ? `${result.state === 'success' ? done : 'failed'}: ${named(result.apps) || 'nothing to change'}${result.reason ? ` (${result.reason})` : ''}`
+      ? describeOutcome(result, removed)
       : `deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
   context.output.result({ deployments }, text.join('\n'));
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
+}
+
+function describeOutcome({ state, apps, removed = [], reason }: DeploymentOutcome, root: string | undefined): string {
+  const own = apps.filter((app) => root === undefined || isWithin(app, root));
+  const line = (verb: string, ids: readonly string[]) => `${verb}: ${ids.join(', ') || 'nothing to change'}`;
+  if (state === 'failed') return `${line('failed', own)}${reason ? ` (${reason})` : ''}`;
+  if (root !== undefined) return line('removed', own);
+  const deployed = own.filter((app) => !removed.includes(app));
+  if (removed.length === 0) return line('deployed', deployed);
+  return [...(deployed.length > 0 ? [line('deployed', deployed)] : []), line('removed', removed)].join('\n');
 }
 
 /** `shop/web` → `/shop/web`. */

@@ -89,6 +89,17 @@ async function deployAgain(
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
   }
+  if (planned.losses.length > 0) {
+    const apps = planned.losses.map(({ app }) => app).join(', ');
+    throw new DevclusterError(
+      'conflict',
+      'WOULD_DELETE_DATA',
+      `Not deployed: that would remove ${apps} with its data`,
+      {
+        hint: 'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
+      },
+    );
+  }
   const outcomes = await deployPlanned(context, destination, planned, await deployOptions(context, destination));
   if (context.output.json) for (const outcome of outcomes) context.output.event({ deployment: outcome }, '');
 }

@@ -15,6 +15,8 @@ import { describeFullDisk, findFullDisk, fullDiskHint } from '../full-disk.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 
 export interface DoctorInput {
+  /** The size of the cluster's trash; only asked for if the disk is full. */
+  trashBytes?: () => Promise<number>;
   /** The state folder. */
   root: string;
   env: Readonly<Record<string, string | undefined>>;
@@ -32,7 +34,7 @@ export async function runChecks(input: DoctorInput): Promise<Check[]> {
     // With an unsupported one, the command ends before this.
     node: () => ({ state: 'ok', title: `Node.js ${process.versions.node}` }),
     state: () => checkStateFolder(input.root),
-    disk: () => checkDisk(input.root),
+    disk: () => checkDisk(input),
     memory: checkMemory,
     access: () => checkAccess(input.config),
     load: checkLoad,
@@ -77,9 +79,14 @@ function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 }
 
-async function checkDisk(root: string): Promise<Finding> {
+async function checkDisk({ root, trashBytes = async () => 0 }: DoctorInput): Promise<Finding> {
   const full = await findFullDisk(root);
-  if (full) return { state: 'failure', title: describeFullDisk(full), hint: fullDiskHint(full) };
+  if (full)
+    return {
+      state: 'failure',
+      title: describeFullDisk(full),
+      hint: fullDiskHint({ ...full, trashBytes: await trashBytes() }),
+    };
   const { bavail, bsize } = await statfs(nearestFolder(root));
   const free = Math.round((bavail * bsize) / megabyte);
   if (free >= 500) return { state: 'ok', title: `${free} MB free on the disk` };

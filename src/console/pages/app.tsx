@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { DataLossNote } from './app-data-loss.tsx';
 import './app.css';
 import { appOperations, type Operations, podOperations } from '../data/actions.ts';
 import { addressOf, nameInDns } from '../data/places.ts';
@@ -203,6 +204,7 @@ function Actions({ workload }: { workload: Workload }) {
           }}
         >
           <p>Its instances are ended, and its definition and versions are forgotten.</p>
+          <DataLossNote id={id} />
         </Dialog>
       )}
     </div>

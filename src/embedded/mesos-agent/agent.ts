@@ -16,6 +16,7 @@ import type { OutputBudget } from './sandbox/output-budget.ts';
 import { type AgentEnvironment, pidOf, taskPath } from './tasks/environment.ts';
 import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
+import type { Trash } from './trash/trash.ts';
 
 /** A running agent: what its parts share. What must survive a restart is in the journal's records. */
 export interface Agent {
@@ -35,6 +36,7 @@ export interface Agent {
   /** undefined: tasks with images can't run. */
   readonly docker: DockerContainerizer | undefined;
   readonly gc: SandboxGc;
+  readonly trash: Trash;
   readonly outputBudget: OutputBudget;
   /** Makes the ports of all tasks reachable from the laptop; undefined if they are anyway. */
   readonly openPorts: (() => Promise<void>) | undefined;

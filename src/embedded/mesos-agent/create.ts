@@ -29,6 +29,7 @@ import { taskPath } from './tasks/environment.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createProber } from './tasks/probe.ts';
 import { createSecretResolver } from './tasks/secrets.ts';
+import { closeTrash, openTrash } from './trash/trash.ts';
 
 type Base = Pick<Agent, 'context' | 'flags' | 'scope' | 'journal' | 'resources'>;
 
@@ -60,6 +61,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     }),
     docker: await loadDocker(base, tools),
     gc: createGc(base),
+    trash: openTrash({ workDir: flags.workDir, budgets: flags.budgets, clock, log }),
     outputBudget: createOutputBudget({ bytes: flags.budgets.output * megabyte, clock, log }),
     openPorts,
     runs: new Map(),
@@ -75,6 +77,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
   scope.defer(() => {
     agent.updates.pause();
     agent.outputBudget.close();
+    closeTrash(agent.trash);
     releaseCustom(agent);
     for (const run of agent.runs.values()) run.release();
     agent.runs.clear();

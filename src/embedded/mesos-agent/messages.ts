@@ -1,13 +1,14 @@
 /** What the agent does for each message of the master. */
 import type { MasterMessage } from '../../protocols/mesos/agent-link.ts';
 import type { Value } from '../../protocols/mesos/types.ts';
-import { messageOf } from '../../support/errors.ts';
+import { messageOf, valueOr } from '../../support/errors.ts';
 import { type Agent, sendToMaster } from './agent.ts';
 import { killOnCustom, shutdownCustom, tellCustom } from './executors/custom-executors.ts';
 import { launch, launchGroup, learnFramework } from './launches.ts';
 import { type AgentExecutor, type AgentFramework, findExecutor, findTask, isDone, tasksOf } from './records.ts';
 import { closeIfOver, endFrameworkIfIdle } from './tasks/tasks.ts';
-import { deleteDestroyed } from './tasks/volumes.ts';
+import { deleteVolume, destroyedVolumes, persistentPath } from './tasks/volumes.ts';
+import { discard, goesToTrash } from './trash/trash.ts';
 
 type Message = Exclude<MasterMessage, { type: 'PING' | 'SUBSCRIBED' | 'SHUTDOWN' }>;
 
@@ -64,12 +65,20 @@ function resubscribed(agent: Agent, { framework: info }: MasterMessage & { type:
 }
 
 function checkpointResources(
-  { journal, flags, context }: Agent,
-  { resources }: MasterMessage & { type: 'CHECKPOINT_RESOURCES' },
+  { journal, flags, context, trash }: Agent,
+  { resources, removal }: MasterMessage & { type: 'CHECKPOINT_RESOURCES' },
 ): void {
-  deleteDestroyed(flags.workDir, journal.records.resources ?? [], resources).catch((error: unknown) =>
-    context.log.error('deleting a destroyed volume failed', { error: messageOf(error) }),
-  );
+  const { workDir } = flags;
+  const note = removal === undefined ? undefined : valueOr(() => JSON.parse(removal), undefined);
+  // A volume that is created again has the folder of the destroyed one, if that couldn't be moved.
+  for (const resource of resources) trash.pending.delete(valueOr(() => persistentPath(workDir, resource), '') ?? '');
+  // Before the journal: after a kill in between, the volume is only destroyed once more.
+  for (const volume of destroyedVolumes(workDir, journal.records.resources ?? [], resources))
+    if (goesToTrash(volume)) discard(trash, volume, note);
+    else
+      deleteVolume(workDir, volume).catch((error: unknown) =>
+        context.log.error('deleting a destroyed volume failed', { error: messageOf(error) }),
+      );
   journal.record({ k: 'resources', resources });
 }
 

@@ -2,13 +2,15 @@ import type { Definitions } from '../../apps/definitions/definition.ts';
 import { deployCompletely } from '../../apps/deployments/completion.ts';
 import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
+import { removedBy } from '../../apps/deployments/plan-changes.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, ifFound } from '../../support/errors.ts';
 import type { Step } from '../../support/progress.ts';
 import type { OperationContext } from '../context.ts';
 import { type Destination, evidenceAt } from '../destination.ts';
 import { whileItExists } from '../removed-cluster.ts';
+import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { restorersOf, rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { afterAcceptance, submitChange } from './submit-change.ts';
@@ -23,6 +25,8 @@ export interface Deployment {
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: Change;
+  /** The data of the apps that it removes, which a rollback restores. */
+  losses?: readonly VolumeLoss[];
 }
 
 export interface DeployOptions {
@@ -91,7 +95,13 @@ export async function runDeployment(
     step?.fail();
     if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
     const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
-    if (before) throw await rollBack(context, destination, error, before, limits);
+    if (before) {
+      const rolledBack = await rollBack(context, destination, error, before, limits);
+      const { losses = [] } = deployment;
+      if (losses.length === 0) throw rolledBack;
+      const { withDataRestored } = await import('../trash/roll-back.ts');
+      throw await withDataRestored(context, destination, rolledBack, { ...options, losses });
+    }
     throw cluster && !options.isLiteral ? await withStartAdvice(error, marathon, cluster.plan.runtime) : error;
   } finally {
     context.lastWords?.delete(goesOn);
@@ -144,11 +154,13 @@ export async function deployDefinitions(
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
   const changes = definitions.flatMap((each) => changesOf(destination.marathon, each));
-  for (const [i, { apps, change }] of changes.entries())
+  await noteEarlierData(context, destination, definitions);
+  for (const [i, { apps, change, group }] of changes.entries())
     try {
-      deployed.push(
-        await runDeployment(context, destination, { title: `${verb}${apps.join(', ')}`, apps, change }, options),
-      );
+      const before = group && (await ifFound(destination.marathon.group(group.id)));
+      const losses = await announceLosses(context, destination, group && before ? removedBy(group, before) : []);
+      const title = `${verb}${apps.join(', ')}`;
+      deployed.push(await runDeployment(context, destination, { title, apps, change, losses }, options));
     } catch (error) {
       const left = changes.slice(i + 1).flatMap((each) => each.apps);
       if (left.length > 0) context.progress.warn(`not deployed: ${left.join(', ')}`);

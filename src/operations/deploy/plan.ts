@@ -5,6 +5,7 @@ import type { AppChange, Difference } from '../../apps/deployments/differences.t
 import { planChanges, unnoticedFiles } from '../../apps/deployments/plan-changes.ts';
 import { pushImage } from '../../apps/source/image.ts';
 import { namesPathIn } from '../../apps/source/named-paths.ts';
+import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
 import type { Force } from '../../clients/marathon.ts';
 import type { OperationContext } from '../context.ts';
 import { checkDefinitions } from '../definitions/check.ts';
@@ -12,13 +13,20 @@ import { valuesAt } from '../definitions/cluster-values.ts';
 import { type BuiltImage, type ImageOptions, loadDefinitions } from '../definitions/load.ts';
 import type { Destination } from '../destination.ts';
 import { plainSecrets } from '../secrets.ts';
+import { findLosses } from '../trash/notices.ts';
 import { type Deployed, type DeployOptions, deployDefinitions } from './deploy.ts';
+
+export interface PlannedChange extends AppChange {
+  /** What happens to the data of an app that is removed; absent if it has none. */
+  data?: 'trash' | 'deleted';
+}
 
 /** What `deploy` will do, and `diff` shows. */
 export interface PlannedDeployment {
   definitions: RenderedDefinitions[];
   /** Values of secrets are hidden in these. */
-  changes: AppChange[];
+  changes: PlannedChange[];
+  losses: DataLoss[];
   images: BuiltImage[];
 }
 
@@ -67,14 +75,20 @@ export async function planDeployment(
     }),
   );
   for (const sentence of planned.flatMap(unnoticedFiles)) context.progress.note(sentence);
+  const changes = planned.flatMap((each) => each.changes);
+  const removed = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
+  const losses = await findLosses(context, destination, removed);
   return {
     definitions: planned.map((each) => each.definitions),
-    changes: hideValues(
-      planned.flatMap(({ changes }) => changes),
-      plain?.values ?? [],
-    ),
+    changes: hideValues(changes, plain?.values ?? []).map((change) => withData(change, losses)),
+    losses,
     images,
   };
+}
+
+function withData(change: AppChange, losses: readonly DataLoss[]): PlannedChange {
+  const loss = change.change === 'remove' && losses.find(({ app }) => app === change.id);
+  return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
 }
 
 export async function deployPlanned(

@@ -72,7 +72,10 @@ export type MasterMessage =
   | { type: 'MESSAGE'; framework_id: Value; executor_id: Value; data: string }
   | { type: 'RECONCILE_TASKS'; framework_id: Value; task_ids: Value[] }
   | { type: 'UPDATE_FRAMEWORK'; framework: FrameworkInfo }
-  /** The agent's total resources from now on, to be checkpointed with their reservations and volumes. */
-  | { type: 'CHECKPOINT_RESOURCES'; resources: Resource[] }
+  /**
+   * The agent's total resources from now on, to be checkpointed with their reservations and volumes. `removal` is the
+   * `RemovalNote` of those that were destroyed, as JSON.
+   */
+  | { type: 'CHECKPOINT_RESOURCES'; resources: Resource[]; removal?: string }
   /** The agent was marked as gone, and must end all its tasks and itself. */
   | { type: 'SHUTDOWN'; message: string };

@@ -259,6 +259,9 @@ function refuseOtherFolder(
     'conflict',
     'NAME_IN_USE',
     `The engine already has a cluster '${cluster}' of another origin: ${foreign.name} belongs to ${foreign.folder}`,
-    { hint: 'Use another name with -c, or remove that cluster first.', details: { folder: foreign.folder } },
+    {
+      hint: 'Use another name with -c. Removing that cluster would delete its data.',
+      details: { folder: foreign.folder },
+    },
   );
 }

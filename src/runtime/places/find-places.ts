@@ -155,7 +155,7 @@ export async function nextBlock(
       });
   }
   throw new DevclusterError('conflict', 'NO_PORTS_LEFT', `There is no free block of ports left at ${address}`, {
-    hint: "Remove clusters that are no longer needed ('devcluster list', 'devcluster down').",
+    hint: "'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one, and deletes its data.",
   });
 }
 

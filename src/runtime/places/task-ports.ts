@@ -72,7 +72,7 @@ export function findLocalPorts(
       'NO_PORTS_LEFT',
       `There are no ${count} consecutive ports left for the tasks of ${node}`,
       {
-        hint: "Remove clusters that are no longer needed ('devcluster list', 'devcluster down'), or give nodes fewer task ports.",
+        hint: "Give nodes fewer task ports, or remove another cluster of 'devcluster list' with 'devcluster down -c NAME', which deletes its data.",
       },
     );
   };
@@ -103,7 +103,7 @@ export function refuseRivals(node: string, kept: LocalPorts, taken: Taken): void
     'TASK_PORTS_IN_USE',
     `Task ports ${taskPorts.begin}-${taskPorts.end} of ${node} now belong to the cluster '${basename(rival.cluster ?? '')}'`,
     {
-      hint: "Remove one of the two clusters. 'devcluster down' and 'devcluster up' get other ports, but delete the cluster's data.",
+      hint: "Only one of the two clusters can have them. 'devcluster down -c NAME' removes the one that you can spare, and deletes its data.",
     },
   );
 }

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { putInstance } from '../../../src/embedded/marathon/core/instances.ts';
 import { decommission, retire } from '../../../src/embedded/marathon/core/kills.ts';
+import { offerUsed } from '../../../src/embedded/marathon/core/launches.ts';
 import type { Instance } from '../../../src/embedded/marathon/model/instance.ts';
 import { matchOffer } from '../../../src/embedded/marathon/model/offer-match.ts';
 import { hasVolumesOf, releasableIn, release, reserve } from '../../../src/embedded/marathon/model/reservation.ts';
@@ -170,6 +171,19 @@ describe('reservations', () => {
       { type: 'DESTROY', destroy: { volumes: [volume] } },
       { type: 'UNRESERVE', unreserve: { resources: [mine, raw] } },
     ]);
+  });
+
+  test('keep a removed instance known until its volumes are destroyed, which may be offered last', () => {
+    const instance = waiting({ condition: 'Killed', goal: 'Stopped', reservation: { volumes: [] } });
+    const { marathon, act } = lead({ root: makeRoot(keeper()), instances: [instance] });
+    act((current) => decommission(current, [instance.id]));
+    const isKnownAfter = (resource: Resource) => {
+      marathon.underWay.set('O1', [{ for: 'release', instanceId: instance.id, operations: release([resource]) }]);
+      act((current) => offerUsed(current, 'O1', 'taken'));
+      return marathon.instances.has(instance.id);
+    };
+    expect(isKnownAfter(scalar('cpus', 1))).toBe(true);
+    expect(isKnownAfter(scalar('disk', 5, { disk: { persistence: { id: 'v' } } }))).toBe(false);
   });
 
   test('are given up when no offer shows them in time', () => {

@@ -34,13 +34,31 @@ export function replaceTasks(marathon: Marathon, victims: readonly Instance[], w
 }
 
 function endInstances(marathon: Marathon, ids: readonly string[], goalOf: (instance: Instance) => Goal): void {
+  const removedAt = marathon.sources.now();
+  const volumes = countVolumes(ids.flatMap((id) => marathon.instances.get(id) ?? []));
   for (const id of ids) {
     const instance = marathon.instances.get(id);
     if (!instance) continue;
     const goal = goalOf(instance);
-    if (instance.goal !== goal) putInstance(marathon, { ...instance, goal });
+    const removal = { removedAt, volumes: volumes.get(instance.appId) ?? 0 };
+    const noted = goal === 'Decommissioned' &&
+      hasData(instance) && { reservation: { ...instance.reservation, removal } };
+    if (instance.goal !== goal) putInstance(marathon, { ...instance, goal, ...noted });
     killInstance(marathon, id);
   }
+}
+
+/** Whether a task has been launched with its volumes. */
+function hasData(instance: Instance): instance is Instance & Required<Pick<Instance, 'reservation'>> {
+  return instance.reservation !== undefined && instance.reservation.askedAt === undefined;
+}
+
+/** By app. */
+function countVolumes(instances: readonly Instance[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { appId, reservation } of instances.filter(hasData))
+    counts.set(appId, (counts.get(appId) ?? 0) + reservation.volumes.length);
+  return counts;
 }
 
 /**

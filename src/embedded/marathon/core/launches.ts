@@ -58,13 +58,20 @@ export function offerUsed(marathon: Marathon, offerId: string, outcome: CallOutc
   marathon.underWay.delete(offerId);
   if (outcome === 'taken') {
     for (const use of uses)
-      if (use.for === 'release' && stands(marathon, use)) forgetInstance(marathon, use.instanceId);
+      if (use.for === 'release' && stands(marathon, use) && isLastRelease(marathon, use))
+        forgetInstance(marathon, use.instanceId);
     return;
   }
   marathon.effects.log.warn('accepting an offer failed', { offer: offerId, instances: uses.length, outcome });
   // Without an answer the outcome is unknown; reconciliation after the next subscription will show it.
   if (outcome === 'unknown') return;
   for (const use of uses) takeBack(marathon, use, outcome === 'unsent' ? undefined : outcome.refused);
+}
+
+/** A pod's volumes belong to its executor, so they may be offered later than the resources of its tasks. */
+function isLastRelease(marathon: Marathon, { instanceId, operations }: OfferUse): boolean {
+  const reservation = marathon.instances.get(instanceId)?.reservation;
+  return !reservation?.removal || operations.some(({ type }) => type === 'DESTROY');
 }
 
 /** @param refused why the master refused it; undefined when the call never reached the master */

@@ -1,5 +1,8 @@
+import { serialiseApp } from '../../../protocols/marathon/definition/normalize.ts';
+import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import type { Offer, OfferOperation } from '../../../protocols/mesos/types.ts';
+import type { RemovalNote } from '../../../protocols/trash.ts';
 import { firstTaskId, nextTaskId } from '../model/ids.ts';
 import { type ContainerTask, type Instance, isReleasable, launchOf } from '../model/instance.ts';
 import { constraintPlacements, matchOffer, type OfferMatch, type Pool, remainingOffer } from '../model/offer-match.ts';
@@ -27,10 +30,19 @@ export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
     const open: OpenOffer = { offer, rest: offer, uses: [], tried: new Set() };
     const releasable = releasableIn(offer, (instanceId) => isOver(marathon, instanceId));
     for (const [instanceId, resources] of releasable)
-      open.uses.push({ for: 'release', instanceId, operations: release(resources) });
+      open.uses.push({ for: 'release', instanceId, operations: release(resources, removalOf(marathon, instanceId)) });
     if (releasable.size === 0) marathon.offers.push(open);
     else marathon.afterStore.push({ do: 'use offer', offer: open });
   }
+}
+
+/** What an agent keeps with the instance's volumes in its trash. */
+function removalOf(marathon: Marathon, instanceId: string): RemovalNote | undefined {
+  const instance = marathon.instances.get(instanceId);
+  const removal = instance?.reservation?.removal;
+  if (!instance || !removal) return undefined;
+  const spec = definitionOf(marathon, instance);
+  return { ...removal, definition: spec && (isPod(spec) ? serialisePod(spec) : serialiseApp(spec)) };
 }
 
 /** Whether the instance is unknown, or has ended for good. */

@@ -1,5 +1,6 @@
 import type { IpAddress, LocalVolumeId, Timestamp } from '../../../protocols/marathon/types.ts';
 import type { Attribute, TaskStatus } from '../../../protocols/mesos/types.ts';
+import type { RemovalNote } from '../../../protocols/trash.ts';
 
 /**
  * The wanted state of an instance. `Stopped` keeps its reservation; `Decommissioned` releases it and forgets the
@@ -56,6 +57,8 @@ interface Reservation {
   readonly volumes: readonly LocalVolumeId[];
   /** When it was requested; absent once it has appeared in an offer. */
   readonly askedAt?: Timestamp;
+  /** When the instance was decommissioned, and how many volumes its app lost then. */
+  readonly removal?: Pick<RemovalNote, 'removedAt' | 'volumes'>;
 }
 
 /** One copy of an app or a pod: plain data, kept in the store. */

@@ -1,6 +1,7 @@
 import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { Constraint, LocalVolumeId } from '../../../protocols/marathon/types.ts';
 import type { DiskInfo, Labels, Offer, OfferOperation, Resource } from '../../../protocols/mesos/types.ts';
+import type { RemovalNote } from '../../../protocols/trash.ts';
 import { timeUuid } from './ids.ts';
 import type { Instance } from './instance.ts';
 import type { KeptVolume, RunSpec } from './run-spec.ts';
@@ -164,14 +165,15 @@ export function releasableIn(offer: Offer, isOver: (instanceId: string) => boole
 }
 
 /** The operations that destroy the volumes among the resources, and unreserve all of them. */
-export function release(resources: readonly Resource[]): OfferOperation[] {
+export function release(resources: readonly Resource[], note?: RemovalNote): OfferOperation[] {
+  const forTrash = note && { devcluster_removal: JSON.stringify(note) };
   const volumes = resources.filter(({ disk }) => disk?.persistence);
   const raw = resources.map((resource): Resource => {
     const { disk, ...rest } = resource;
     return disk?.source ? { ...rest, disk: { source: disk.source } } : rest;
   });
   return [
-    ...(volumes.length > 0 ? [{ type: 'DESTROY' as const, destroy: { volumes } }] : []),
+    ...(volumes.length > 0 ? [{ type: 'DESTROY' as const, destroy: { volumes, ...forTrash } }] : []),
     { type: 'UNRESERVE', unreserve: { resources: raw } },
   ];
 }

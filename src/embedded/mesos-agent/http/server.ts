@@ -18,6 +18,7 @@ import { executorApi } from '../executors/http-api.ts';
 import { executorMessage } from '../executors/libprocess-api.ts';
 import type { AgentFlags } from '../flags.ts';
 import { runsInDocker } from '../tasks/tasks.ts';
+import { trashRoutes } from '../trash/routes.ts';
 import { type ContainerView, containerViews } from './container-views.ts';
 import { createFiles, type Files, FilesError, modeText, pageText } from './files.ts';
 import { metricsView } from './metrics.ts';
@@ -114,6 +115,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
         shown(() => Object.fromEntries([...files.roots()].sort())),
       ),
       ...endedSandboxRoutes(agent, ready),
+      ...trashRoutes(agent),
     ],
   });
 }

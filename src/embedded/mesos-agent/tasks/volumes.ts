@@ -1,7 +1,7 @@
 import { chmod, mkdir, readdir, realpath, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource, Secret, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
-import { systemCode } from '../../../support/errors.ts';
+import { systemCode, valueOr } from '../../../support/errors.ts';
 import { removeTree } from '../../../support/remove-tree.ts';
 import { runProgram } from '../processes/programs.ts';
 import type { giveTo as giveFolder, UserIds } from '../processes/users.ts';
@@ -126,21 +126,21 @@ export async function giveVolumes(
   }
 }
 
-/** Deletes the data of volumes that are in `before` but not in `after`; the root folder of a mounted disk stays. */
-export async function deleteDestroyed(
-  workDir: string,
-  before: readonly Resource[],
-  after: readonly Resource[],
-): Promise<void> {
+/** The volumes that are in `before` but not in `after`. One with an invalid id never had a folder. */
+export function destroyedVolumes(workDir: string, before: readonly Resource[], after: readonly Resource[]): Resource[] {
   const pathsOf = (resources: readonly Resource[]) =>
-    new Map(resources.flatMap((one) => [[persistentPath(workDir, one), one] as const]));
+    new Map(resources.map((one) => [valueOr(() => persistentPath(workDir, one), undefined), one] as const));
   const kept = pathsOf(after);
-  for (const [path, { disk }] of pathsOf(before)) {
-    if (path === undefined || kept.has(path)) continue;
-    const isMount = (disk?.source as DiskSource | undefined)?.type === 'MOUNT';
-    const doomed = isMount ? (await readdir(path).catch(() => [])).map((name) => join(path, name)) : [path];
-    for (const each of doomed) await removeTree(each);
-  }
+  return [...pathsOf(before)].flatMap(([path, volume]) => (path === undefined || kept.has(path) ? [] : [volume]));
+}
+
+/** Deletes the data of a volume; the root folder of a mounted disk stays. */
+export async function deleteVolume(workDir: string, volume: Resource): Promise<void> {
+  const path = persistentPath(workDir, volume);
+  if (path === undefined) return;
+  const isMount = (volume.disk?.source as DiskSource | undefined)?.type === 'MOUNT';
+  const doomed = isMount ? (await readdir(path).catch(() => [])).map((name) => join(path, name)) : [path];
+  for (const each of doomed) await removeTree(each);
 }
 
 /** The absolute path for a relative container path, with its parent folders created; never outside of the sandbox. */

@@ -232,7 +232,12 @@ function applyConversion(work: Work, operation: OfferOperation, conversion: Conv
   const { cluster, agent } = work;
   work.remaining = addResources(subtractResources(work.remaining, conversion.consumed), conversion.made);
   agent.total = addResources(subtractResources(agent.total, conversion.consumedTotal), conversion.madeTotal);
-  cluster.effects.toAgent(agent.id, { type: 'CHECKPOINT_RESOURCES', resources: agent.total });
+  const removal = operation.destroy?.devcluster_removal;
+  cluster.effects.toAgent(agent.id, {
+    type: 'CHECKPOINT_RESOURCES',
+    resources: agent.total,
+    ...(removal && { removal }),
+  });
   feedback(work, operation, { state: 'OPERATION_FINISHED', agent_id: { value: agent.id } });
 }
 

@@ -16,7 +16,7 @@ function howToReach(endpoint: EngineEndpoint, otherwise: string): string {
 /** Something of another origin has the name that devcluster needs. It isn't touched. */
 export function nameInUse(what: string): DevclusterError {
   return new DevclusterError('conflict', 'NAME_IN_USE', `The engine has ${what} that doesn't belong to this cluster`, {
-    hint: "Use another name for the cluster with -c, or remove it if it isn't needed.",
+    hint: 'Use another name for the cluster with -c.',
   });
 }
 
@@ -27,7 +27,7 @@ export function engineSilent(endpoint: EngineEndpoint): DevclusterError {
     'NO_DOCKER',
     `The Docker engine at ${describeEndpoint(endpoint)} does not answer any more`,
     {
-      hint: 'Check it (docker version; Linux: sudo systemctl restart docker; elsewhere: restart Docker Desktop), then run the command again. What was started is recorded, and `devcluster down` removes it.',
+      hint: 'Check it (docker version; Linux: sudo systemctl restart docker; elsewhere: restart Docker Desktop), then run the command again.',
     },
   );
 }

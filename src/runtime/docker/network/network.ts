@@ -90,7 +90,7 @@ async function subnetInUse(
     {
       hint:
         fixed === undefined
-          ? `${leave}, and run this again. Otherwise \`devcluster down -c ${cluster}\` and \`devcluster up\` recreate the cluster, without its apps.`
+          ? `${leave}, and run this again. The cluster '${cluster}' needs that subnet to keep its apps and their data.`
           : `${leave}, set network.subnet to another one, or leave it out to let devcluster choose.`,
     },
   );

@@ -1,0 +1,28 @@
+/** What happens to the data of an app that is removed. */
+export interface DataLoss {
+  app: string;
+  /** `later`: it goes to the trash when its node is back. The others say why there is no trash for it. */
+  fate: 'trash' | 'later' | 'target' | 'upstream' | 'older' | 'disk';
+}
+
+const withoutTrash: Partial<Record<DataLoss['fate'], string>> = {
+  target: 'only the embedded agents of a cluster have a trash',
+  upstream: 'upstream agents have no trash',
+  older: 'its node runs an older devcluster, which has no trash; `devcluster up` upgrades it',
+  disk: 'volumes on path and mount disks have no trash',
+};
+
+export function isRestorable({ fate }: DataLoss): boolean {
+  return withoutTrash[fate] === undefined;
+}
+
+export function restoreCommand(app: string, id?: string): string {
+  return `\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
+}
+
+export function describeLoss({ app, fate }: DataLoss): string {
+  const why = withoutTrash[fate];
+  if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
+  const when = fate === 'later' ? ' when its node is back' : '';
+  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back.`;
+}

@@ -1,0 +1,115 @@
+import { createHash } from 'node:crypto';
+import type { TrashEntry } from '../../protocols/trash.ts';
+import { parseVolume } from './volumes.ts';
+
+/** An entry of a node's trash. */
+export type Located = TrashEntry & { node: string };
+
+/** The volumes that an app lost together, on all nodes. */
+export interface Removal {
+  id: string;
+  /** For a volume of another framework than Marathon, its persistence id. */
+  app: string;
+  reason: TrashEntry['reason'];
+  removedAt: number;
+  bytes: number;
+  /** An interrupted restore may have left one on two nodes. */
+  entries: Located[];
+  /** How many of its volumes weren't found. */
+  missing: number;
+  isUnfinished: boolean;
+}
+
+/** Without Marathon's note, each agent uses its own time for a removal. */
+const togetherMs = 5000;
+
+const appOf = ({ volume }: TrashEntry) => parseVolume(volume)?.app ?? volume;
+
+/** Groups entries into removals, the newest first. */
+export function removalsOf(entries: readonly Located[]): Removal[] {
+  const groups: [Located, ...Located[]][] = [];
+  for (const entry of [...entries].sort((a, b) => a.removedAt - b.removedAt)) {
+    const group = groups.find(([first]) => belongTogether(first, entry));
+    if (group) group.push(entry);
+    else groups.push([entry]);
+  }
+  return groups.map(toRemoval).reverse();
+}
+
+function belongTogether(first: TrashEntry, entry: TrashEntry): boolean {
+  const apartMs = first.volumes === undefined && entry.volumes === undefined ? togetherMs : 0;
+  return appOf(first) === appOf(entry) && first.reason === entry.reason && entry.removedAt - first.removedAt <= apartMs;
+}
+
+function toRemoval(entries: [Located, ...Located[]]): Removal {
+  const [{ reason, removedAt, volumes = 0 }] = entries;
+  const app = appOf(entries[0]);
+  const distinct = [...new Map(entries.map((entry) => [entry.id, entry])).values()];
+  return {
+    id: createHash('sha256').update(`${app} ${reason} ${removedAt}`).digest('hex').slice(0, 6),
+    app,
+    reason,
+    removedAt,
+    // An entry that isn't measured yet must not count as empty.
+    bytes: distinct.reduce((sum, { bytes = 1 }) => sum + bytes, 0),
+    entries,
+    missing: Math.max(0, volumes - distinct.length),
+    isUnfinished: entries.some(({ restore }) => restore !== undefined),
+  };
+}
+
+/** Empty volumes, as of an app that never started, would hide the removals that matter. */
+export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
+  return bytes > 0 || missing > 0 || isUnfinished;
+}
+
+/**
+ * What `trash restore APP` takes: an unfinished restore, or else the newest removal. After a restore there is none, so
+ * that repeating the command doesn't replace the data again.
+ */
+export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
+  const own = removals.filter((removal) => removal.app === app && hasData(removal));
+  return own.find(({ isUnfinished }) => isUnfinished) ?? (own[0]?.reason === 'removed' ? own[0] : undefined);
+}
+
+/** An instance of the app that is being restored: its volumes' persistence ids, and their node. */
+export interface Holder {
+  node: string;
+  volumes: readonly string[];
+}
+
+/**
+ * Chooses a volume for each entry; undefined if one has none. The volumes of an instance stay together, also with those
+ * that an interrupted restore has moved. Otherwise the youngest instances are taken, on the same node if possible.
+ * @param holders the oldest first
+ */
+export function assignVolumes(
+  entries: readonly Located[],
+  holders: readonly Holder[],
+): Map<string, { node: string; volume: string }> | undefined {
+  const instances = [...new Set(entries.map(({ instance }) => instance))];
+  const chosen = new Map<string, Holder | undefined>();
+  for (const { instance, restore } of entries) {
+    const into = restore?.into;
+    if (into !== undefined)
+      chosen.set(
+        instance,
+        holders.find(({ volumes }) => volumes.includes(into)),
+      );
+  }
+  const isFree = (holder: Holder) => ![...chosen.values()].includes(holder);
+  const candidates = holders.filter(isFree).slice(chosen.size - instances.length);
+  for (const mustBeLocal of [true, false])
+    for (const { instance, node } of entries) {
+      const holder = candidates.find((each) => isFree(each) && (!mustBeLocal || each.node === node));
+      if (holder && !chosen.has(instance)) chosen.set(instance, holder);
+    }
+  const assigned = new Map<string, { node: string; volume: string }>();
+  for (const { id, instance, volume: old } of entries) {
+    const holder = chosen.get(instance);
+    const volume = holder?.volumes.find((each) => parseVolume(each)?.name === parseVolume(old)?.name);
+    if (!holder || volume === undefined) return undefined;
+    assigned.set(id, { node: holder.node, volume });
+  }
+  return assigned;
+}

@@ -1,0 +1,93 @@
+import { restoreCommand } from '../../apps/trash/loss.ts';
+import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
+import { type ClusterDestination, clusterApps } from '../../operations/destination.ts';
+import { type ClusterTrash, emptyTrash, readTrash, unreachableNodes } from '../../operations/trash/content.ts';
+import { restoreApp } from '../../operations/trash/restore.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { sizeText } from '../../support/size-text.ts';
+import type { Context } from '../commands.ts';
+import { appId, deployOptions } from '../deploying/deploying.ts';
+import { openCluster } from '../open-cluster.ts';
+import { formatTable } from '../terminal/table.ts';
+
+/** `trash [list|restore|empty] [APP]`. */
+export async function run(context: Context<'trash'>): Promise<void> {
+  const { action = 'list', app } = context.arguments;
+  const group = appId(app ?? '/');
+  if (action === 'restore' && group === '/')
+    throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', { hint: '`devcluster trash` lists them.' });
+  const destination = clusterApps(context, await openCluster(context));
+  if (action === 'restore') return restore(context, destination, group);
+  const { marathon, cluster } = destination;
+  const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);
+  warnOfNodes(context, trash);
+  return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group);
+}
+
+function warnOfNodes({ progress }: Context<'trash'>, { nodes }: ClusterTrash): void {
+  const reasons = {
+    unreachable: 'the agent is unreachable, so some data may not be considered',
+    upstream: 'upstream agents have no trash',
+    older: 'an older devcluster runs there, which has no trash; `devcluster up` upgrades it',
+  };
+  for (const [state, reason] of Object.entries(reasons)) {
+    const names = nodes.filter((node) => node.state === state).map(({ node }) => node);
+    if (names.length > 0) progress.warn(`${names.join(', ')}: ${reason}`);
+  }
+}
+
+function documentOf({ id, app, reason, removedAt, bytes, entries, missing, isUnfinished }: Removal) {
+  const nodes = [...new Set(entries.map(({ node }) => node))].sort();
+  const state = isUnfinished ? 'restoring' : missing > 0 ? 'incomplete' : 'complete';
+  return { id, app, reason, removedAt: new Date(removedAt).toISOString(), bytes, nodes, state } as const;
+}
+
+function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, trash: ClusterTrash, group: string): void {
+  const removals = trash.removals.filter((each) => hasData(each) && isWithin(each.app, group)).map(documentOf);
+  const states = { restoring: 'its restore is unfinished', incomplete: 'some volumes are missing', complete: '' };
+  const rows = removals.map(({ id, app, reason, removedAt, bytes, nodes, state }) => [
+    id,
+    app,
+    removedAt.replace(/\.\d+Z$/, 'Z'),
+    sizeText(bytes),
+    nodes.join(','),
+    [reason === 'replaced' ? 'replaced by a restore' : '', states[state]].filter(Boolean).join('; '),
+  ]);
+  const { trash: megabytes, trashDays } = cluster.record.config.budgets;
+  const lines = [
+    formatTable([['ID', 'APP', 'REMOVED', 'SIZE', 'NODES', ''].map(output.style.bold), ...rows]),
+    '',
+    `Kept for ${trashDays} days, up to ${megabytes} MB on each node. ${restoreCommand('APP')} restores the newest.`,
+  ];
+  const nothing = group === '/' ? 'The trash is empty.' : `The trash has nothing of ${group}.`;
+  output.result({ removals, unreachable: unreachableNodes(trash) }, rows.length > 0 ? lines.join('\n') : nothing);
+}
+
+async function empty(context: Context<'trash'>, trash: ClusterTrash, group: string): Promise<void> {
+  const { id } = context.options;
+  const deleted = (await emptyTrash(trash, { group, id }, context.signal)).filter(hasData).map(documentOf);
+  const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
+  const size = sizeText(deleted.reduce((sum, { bytes }) => sum + bytes, 0));
+  const text = deleted.length > 0 ? `Deleted from the trash: ${apps} (${size}).` : 'Nothing was deleted.';
+  context.output.result({ deleted, unreachable: unreachableNodes(trash) }, text);
+}
+
+async function restore(context: Context<'trash'>, destination: ClusterDestination, app: string): Promise<void> {
+  const { id } = context.options;
+  const choose = (trash: ClusterTrash) => {
+    warnOfNodes(context, trash);
+    const own = trash.removals.filter((each) => each.app === app && hasData(each));
+    const removal = id === undefined ? defaultRemoval(own, app) : own.find((each) => each.id === id);
+    if (removal) return removal;
+    const message =
+      id === undefined && own.length > 0
+        ? `The newest data of ${app} in the trash is what its last restore replaced`
+        : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
+    const hint = `\`devcluster trash\` lists what it has${own.length > 0 ? '; choose with --id' : ''}.`;
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint });
+  };
+  const restored = await restoreApp(context, destination, { app, choose }, await deployOptions(context, destination));
+  const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
+  context.output.result(restored, `restored: ${app} runs with its data${instances}`);
+}

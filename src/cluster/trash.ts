@@ -1,0 +1,123 @@
+import { join } from 'node:path';
+import { servicesOf } from '../plan/services.ts';
+import type { ClusterPlan, NodePlan } from '../plan/types.ts';
+import { deleteEntry, measureEntry, readEntries } from '../protocols/mesos/trash-folder.ts';
+import { type Swap, type TrashContent, type TrashEntry, trashPath } from '../protocols/trash.ts';
+import { DevclusterError, messageOf } from '../support/errors.ts';
+import { httpCall, httpJson, httpStream } from '../support/http-client.ts';
+import { retry } from '../support/retry.ts';
+
+/** The trash of a node. Only a local node's entries are known while it is unreachable. */
+export interface NodeTrash extends TrashContent {
+  node: string;
+  /** `upstream` and `older` agents have no trash. */
+  state: 'ready' | 'unreachable' | 'upstream' | 'older';
+  url: string;
+  /** The agent's work folder, if it is on this machine. */
+  workDir: string | undefined;
+}
+
+/** An agent that answers at all does so within this time; one that is paused never does. */
+const answerMs = 3000;
+/** Measuring and deleting may mean millions of files. */
+const workMs = 600_000;
+/** A copy fails if no data moves for this long. */
+const stallMs = 60_000;
+
+/** Asks all agents. */
+export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promise<NodeTrash[]> {
+  const found = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
+  signal.throwIfAborted();
+  return found.flatMap((trash) => trash ?? []);
+}
+
+async function readTrash(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<NodeTrash | undefined> {
+  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
+  if (!agent) return undefined;
+  const { host, port } = node.site.published['mesos-agent'];
+  const base = `http://${host}:${port}`;
+  const workDir = plan.runtime === 'process' ? join(node.site.dataDir, 'mesos-agent') : undefined;
+  const empty = { node: node.name, url: `${base}${trashPath}`, workDir, entries: [], volumes: [] };
+  if (agent.engine !== 'embedded') return { ...empty, state: 'upstream' };
+  const answer = await httpCall(`${base}/health`, { timeoutMs: answerMs, signal })
+    .then(() => httpJson<TrashContent>(empty.url, { timeoutMs: workMs, signal }))
+    .catch(() => undefined);
+  if (answer?.status === 404) return { ...empty, state: 'older' };
+  if (answer?.status === 200) return { ...empty, ...answer.json, state: 'ready' };
+  return { ...empty, state: 'unreachable', entries: workDir ? await entriesOnDisk(workDir, signal) : [] };
+}
+
+function entriesOnDisk(workDir: string, signal: AbortSignal): Promise<TrashEntry[]> {
+  return Promise.all(
+    readEntries(workDir).map(async (entry) => ({
+      ...entry,
+      bytes: entry.bytes ?? (await measureEntry(workDir, entry.id, signal)),
+    })),
+  );
+}
+
+/** The size of the cluster's trash, as far as it is known. */
+export async function trashBytes(plan: ClusterPlan, signal: AbortSignal): Promise<number> {
+  const entries = (await readTrashes(plan, signal)).flatMap((trash) => trash.entries);
+  return entries.reduce((sum, { bytes = 0, restore }) => sum + (restore?.into === undefined ? bytes : 0), 0);
+}
+
+export function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
+  return change(trash, isPaused ? 'PUT' : 'DELETE', '/pause', undefined, signal);
+}
+
+export function putEntry(trash: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
+  return change(trash, 'PUT', `/${entry.id}`, entry, signal);
+}
+
+export function removeEntry(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
+  if (trash.state === 'unreachable' && trash.workDir) return deleteEntry(trash.workDir, id, signal);
+  return change(trash, 'DELETE', `/${id}`, undefined, signal);
+}
+
+export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
+  return change(trash, 'DELETE', `/${id}/mark`, undefined, signal);
+}
+
+/** Waits for a task that still uses the volume. */
+export function swapEntry(trash: NodeTrash, id: string, swap: Swap, timeoutMs: number, signal: AbortSignal) {
+  const retryable = (error: unknown) => error instanceof DevclusterError && error.kind === 'conflict';
+  return retry(() => change(trash, 'POST', `/${id}/swap`, swap, signal), { retryable, timeoutMs, signal });
+}
+
+/** Copies an entry with its data, through this process: the nodes needn't reach each other. */
+export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
+  await putEntry(to, entry, signal);
+  const path = `/${entry.id}/data`;
+  const fail = (why: unknown) => {
+    signal.throwIfAborted();
+    const message = `The copy from ${from.node} to ${to.node} failed: ${messageOf(why)}`;
+    throw new DevclusterError('missing', 'TRASH_FAILED', message, {
+      hint: "The agents' logs may say why.",
+      cause: why,
+    });
+  };
+  const body = await httpStream(`${from.url}${path}`, { timeoutMs: workMs, signal }).catch(fail);
+  try {
+    if (body.statusCode !== 200) fail(`${from.node} answered ${body.statusCode}`);
+    // A node that is paused or cut off doesn't close its connection.
+    body.setTimeout(stallMs, () => body.destroy(new Error(`no data for ${stallMs / 1000} s`)));
+    const reply = await httpCall(`${to.url}${path}`, { method: 'PUT', stream: body, signal }).catch(fail);
+    if (reply.status !== 200) fail(reply.body.toString('utf8'));
+  } finally {
+    body.destroy();
+  }
+}
+
+async function change({ node, url }: NodeTrash, method: string, path: string, json: unknown, signal: AbortSignal) {
+  const hint = 'See `devcluster status`.';
+  const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workMs, signal }).catch(
+    (cause: unknown) => {
+      signal.throwIfAborted();
+      const message = `The agent of ${node} does not answer: ${messageOf(cause)}`;
+      throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, { hint, cause });
+    },
+  );
+  if (status === 200) return;
+  throw new DevclusterError(status === 409 ? 'conflict' : 'missing', 'TRASH_FAILED', `${node}: ${text}`, { hint });
+}

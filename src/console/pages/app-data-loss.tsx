@@ -1,0 +1,37 @@
+import { useEffect, useState } from 'preact/hooks';
+import { type DataLoss, describeLoss } from '../../apps/trash/loss.ts';
+import { declaredVolumes } from '../../apps/trash/volumes.ts';
+import { trashPath } from '../../protocols/trash.ts';
+import { getJson, RequestError } from '../data/requests.ts';
+import { apps, cluster, pods } from '../data/store.ts';
+
+/** What removing an app or a pod does to its data; nothing if it has no persistent volumes. */
+export function DataLossNote({ id }: { id: string }) {
+  const [app, pod] = [apps.value.get(id), pods.value.get(id)];
+  const declared = declaredVolumes(pod?.spec ?? app ?? {});
+  const agents = pod?.instances.map(({ agentId }) => agentId) ?? app?.tasks?.map(({ slaveId }) => slaveId) ?? [];
+  const known = knownFate(declared.every(({ isOnRootDisk }) => isOnRootDisk));
+  const [asked, setAsked] = useState<DataLoss['fate']>('trash');
+  useEffect(() => {
+    if (declared.length === 0 || known) return;
+    const leaving = new AbortController();
+    for (const agent of new Set(agents))
+      getJson(`agents/${agent}${trashPath}`, leaving.signal).catch((error: unknown) => {
+        // The console's own 404, for an agent that the master doesn't list, has another text.
+        const isOlder = error instanceof RequestError && error.status === 404 && !/no agent/.test(error.message);
+        if (!leaving.signal.aborted) setAsked((fate) => (isOlder || fate === 'older' ? 'older' : 'later'));
+      });
+    return () => leaving.abort();
+  }, [id]);
+  if (declared.length === 0) return null;
+  const parts = describeLoss({ app: id, fate: known ?? asked }).split('`');
+  return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
+}
+
+function knownFate(isOnRootDisk: boolean): DataLoss['fate'] | undefined {
+  const { target, nodes = [] } = cluster.value ?? {};
+  if (target !== undefined) return 'target';
+  const services = nodes.flatMap((node) => node.services);
+  if (services.some(({ component, engine }) => component === 'mesos-agent' && engine !== 'embedded')) return 'upstream';
+  return isOnRootDisk ? undefined : 'disk';
+}

@@ -1,0 +1,28 @@
+import type { TrashEntry } from '../../../protocols/trash.ts';
+
+/** Apps that are removed within this time count as one removal, as those of a group do. */
+const togetherMs = 60_000;
+
+/**
+ * The entries to delete: those that are too old, then the oldest until the rest fits. The size limit spares the newest
+ * removal with data, and the newest that a restore replaced. Entries of an unfinished restore always stay.
+ */
+export function surplusOf(
+  entries: readonly TrashEntry[],
+  { maxAgeMs, maxBytes }: { maxAgeMs: number; maxBytes: number },
+  now: number,
+): TrashEntry[] {
+  const surplus = entries.filter(({ restore, trashedAt }) => !restore && now - trashedAt >= maxAgeMs);
+  const left = entries.filter((entry) => !surplus.includes(entry)).sort((a, b) => a.removedAt - b.removedAt);
+  const isNewest = ({ reason, removedAt }: TrashEntry) =>
+    !left.some((other) => other.reason === reason && other.bytes !== 0 && other.removedAt > removedAt + togetherMs);
+  let total = left.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  for (const entry of left) {
+    // The volumes of one removal are of little use without each other.
+    const hasLostOne = surplus.some(({ removedAt }) => removedAt === entry.removedAt);
+    if (entry.restore || isNewest(entry) || (total <= maxBytes && !hasLostOne)) continue;
+    surplus.push(entry);
+    total -= entry.bytes ?? 0;
+  }
+  return surplus;
+}

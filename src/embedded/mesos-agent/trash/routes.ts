@@ -1,0 +1,126 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import type { ServerResponse } from 'node:http';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { dataFolder, deleteEntry, readEntry, storedEntry, writeEntry } from '../../../protocols/mesos/trash-folder.ts';
+import type { Resource } from '../../../protocols/mesos/types.ts';
+import { type Swap, type TrashContent, type TrashEntry, trashPath } from '../../../protocols/trash.ts';
+import { valueOr } from '../../../support/errors.ts';
+import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '../../../support/http-server.ts';
+import { removeTree } from '../../../support/remove-tree.ts';
+import { type Agent, resourcesOf } from '../agent.ts';
+import { startProgram } from '../processes/programs.ts';
+import { allocatedResources } from '../records.ts';
+import { taskPath } from '../tasks/environment.ts';
+import { goesToTrash, listEntries, setPaused, swap, type Trash } from './trash.ts';
+
+/** The routes that `protocols/trash.ts` describes. */
+export function trashRoutes(agent: Agent): Route[] {
+  const { trash } = agent;
+  const route = (method: string, path: string, handler: HttpHandler): Route => ({
+    method,
+    path: new RegExp(`^${trashPath}${path.replace('ID', '(?<id>[0-9a-f]{16})')}$`),
+    handler,
+  });
+  const change = (method: string, path: string, make: (id: string, request: HttpRequest) => void | Promise<void>) =>
+    route(method, path, async (request) => {
+      await make(request.params.id ?? '', request);
+      return { status: 200, body: {} };
+    });
+  return [
+    route('GET', '', async () => ({ status: 200, body: await contentOf(agent) })),
+    change('PUT', '/pause', () => setPaused(trash, true)),
+    change('DELETE', '/pause', () => setPaused(trash, false)),
+    change('PUT', '/ID', async (id, request) => storeEntry(trash, id, await bodyOf(request))),
+    change('DELETE', '/ID', (id) => deleteEntry(trash.workDir, id, trash.closing.signal)),
+    change('DELETE', '/ID/mark', async (id) => {
+      if (readEntry(trash.workDir, id)?.restore?.into) await deleteEntry(trash.workDir, id, trash.closing.signal);
+    }),
+    route('GET', '/ID/data', ({ params }, response) => sendData(trash, params.id ?? '', response)),
+    change('PUT', '/ID/data', (id, { raw }) => trash.inTurn(() => receiveData(trash, id, raw))),
+    change('POST', '/ID/swap', async (id, request) => swapInto(agent, id, await bodyOf(request))),
+  ];
+}
+
+const idOf = ({ disk }: Resource) => disk?.persistence?.id ?? '';
+const noEntry = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
+const tarEnvironment = () => ({ PATH: taskPath(undefined) });
+
+async function bodyOf<T>(request: HttpRequest): Promise<Partial<T>> {
+  const text = (await request.body()).toString('utf8');
+  return valueOr(() => ({ ...JSON.parse(text) }), {});
+}
+
+/** The volumes are read first: one that is destroyed meanwhile is then in both lists rather than in none. */
+async function contentOf(agent: Agent): Promise<TrashContent> {
+  const volumes = resourcesOf(agent).filter(goesToTrash).map(idOf);
+  return { volumes, entries: await listEntries(agent.trash) };
+}
+
+function storeEntry({ workDir }: Trash, id: string, entry: Partial<TrashEntry>): void {
+  const { volume, removedAt, trashedAt } = entry;
+  if (entry.id !== id || typeof volume !== 'string' || typeof removedAt !== 'number' || typeof trashedAt !== 'number')
+    throw new HttpError(400, 'Expecting an entry of the trash');
+  writeEntry(workDir, entry as TrashEntry);
+}
+
+function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<Swap>): void {
+  const entry = readEntry(agent.trash.workDir, id);
+  if (!entry) throw noEntry(id);
+  const { restore } = entry;
+  if (!restore || typeof replaced?.removedAt !== 'number') throw new HttpError(400, 'Expecting a step of a restore');
+  if (restore.into === volume) return;
+  const resource = resourcesOf(agent).find((each) => goesToTrash(each) && idOf(each) === volume);
+  if (!resource || restore.into !== undefined) throw new HttpError(404, `${id} can't be moved into '${volume}'`);
+  if (allocatedResources(agent.journal.records).some((each) => idOf(each) === volume))
+    throw new HttpError(409, `A task uses the volume '${volume}'`);
+  swap(agent.trash, { ...entry, restore }, resource, replaced);
+}
+
+/** The answer only ends properly if the archive is complete. */
+async function sendData(trash: Trash, id: string, response: ServerResponse): Promise<typeof handled> {
+  const { workDir, closing, log } = trash;
+  const data = dataFolder(workDir, id);
+  if (!existsSync(data)) throw noEntry(id);
+  const tar = spawn('tar', ['--numeric-owner', '-C', data, '-cf', '-', '.'], {
+    env: tarEnvironment(),
+    signal: closing.signal,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let complaints = '';
+  tar.stderr.setEncoding('utf8').on('data', (text: string) => {
+    complaints ||= text;
+  });
+  try {
+    response.writeHead(200, { 'Content-Type': 'application/x-tar' });
+    const [[code]] = await Promise.all([once(tar, 'close'), pipeline(tar.stdout, response, { end: false })]);
+    if (code !== 0 || !readEntry(workDir, id)) throw new Error(complaints || 'it was deleted');
+    response.end();
+  } catch (error) {
+    log.warn('sending an entry of the trash failed', { id, error });
+    tar.kill();
+    response.destroy();
+  }
+  return handled;
+}
+
+/** The entry only gets its data when all of that has arrived. */
+async function receiveData({ workDir, closing }: Trash, id: string, input: Readable): Promise<void> {
+  if (!storedEntry(workDir, id)) throw noEntry(id);
+  if (readEntry(workDir, id)) throw new HttpError(400, `The entry ${id} has its data already`);
+  const data = dataFolder(workDir, id);
+  const incoming = `${data}.incoming`;
+  await removeTree(incoming);
+  mkdirSync(incoming);
+  const command = ['tar', '--numeric-owner', '-C', incoming, '-xpf', '-'] as const;
+  const tar = startProgram({ command, input, environment: tarEnvironment(), signal: closing.signal });
+  try {
+    await tar.done;
+    renameSync(incoming, data);
+  } finally {
+    await tar.gone;
+    await removeTree(incoming);
+  }
+}

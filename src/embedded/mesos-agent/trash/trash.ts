@@ -1,0 +1,176 @@
+import { randomBytes } from 'node:crypto';
+import { chmodSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { type Budgets, megabyte } from '../../../protocols/budgets.ts';
+import {
+  dataFolder,
+  deleteEntry,
+  leftovers,
+  measureEntry,
+  readEntries,
+  readEntry,
+  trashFolder,
+  writeEntry,
+} from '../../../protocols/mesos/trash-folder.ts';
+import type { Resource } from '../../../protocols/mesos/types.ts';
+import type { RemovalNote, RestoreMark, TrashEntry } from '../../../protocols/trash.ts';
+import type { Cancel, Clock } from '../../../support/clock.ts';
+import { valueOr } from '../../../support/errors.ts';
+import { createLimiter, type Limiter } from '../../../support/limiter.ts';
+import type { Logger } from '../../../support/logger.ts';
+import { persistentPath } from '../tasks/volumes.ts';
+import { surplusOf } from './eviction.ts';
+
+interface TrashOptions {
+  workDir: string;
+  budgets: Pick<Budgets, 'trash' | 'trashDays'>;
+  clock: Clock;
+  log: Logger;
+}
+
+/** Keeps destroyed volumes within limits of age and size. Its entries are only on the disk. */
+export interface Trash extends TrashOptions {
+  readonly closing: AbortController;
+  /** One pass at a time. */
+  readonly inTurn: Limiter;
+  /** Destroyed volumes that couldn't be moved yet, as on a full disk, by their folders. */
+  readonly pending: Map<string, () => void>;
+  pausedUntil: number;
+  cancelPass: Cancel;
+}
+
+const hourMs = 3_600_000;
+/** The first pass waits, so that it doesn't slow down the node's start or a deployment. */
+const soonMs = 5000;
+
+export function openTrash(options: TrashOptions): Trash {
+  const trash: Trash = {
+    ...options,
+    closing: new AbortController(),
+    inTurn: createLimiter(1),
+    pending: new Map(),
+    pausedUntil: 0,
+    cancelPass: () => {},
+  };
+  if (existsSync(trashFolder(options.workDir))) schedulePass(trash, soonMs);
+  return trash;
+}
+
+export function closeTrash(trash: Trash): void {
+  trash.closing.abort(new Error('the agent stops'));
+  trash.cancelPass();
+}
+
+/** Volumes on other disks can't be moved by a rename. */
+export function goesToTrash({ disk }: Resource): boolean {
+  return disk?.persistence !== undefined && disk.source === undefined;
+}
+
+/** Moves a destroyed volume to the trash. If that fails, it stays where it is until a later try succeeds. */
+export function discard(trash: Trash, volume: Resource, note: RemovalNote | undefined): void {
+  const path = persistentPath(trash.workDir, volume) ?? '';
+  const known = { removedAt: trash.clock.now(), ...note };
+  trash.pending.set(path, () => moveToTrash(trash, volume, 'removed', known));
+  movePending(trash);
+  schedulePass(trash, soonMs);
+}
+
+function movePending({ pending, log }: Trash): void {
+  for (const [path, move] of pending)
+    try {
+      move();
+      pending.delete(path);
+    } catch (error) {
+      log.error("a destroyed volume can't be moved to the trash yet", { path, error });
+    }
+}
+
+/** Data of an unfinished restore returns to its entry, so that the volumes of a removal stay together. */
+function moveToTrash(
+  { workDir, clock }: Trash,
+  resource: Resource,
+  reason: TrashEntry['reason'],
+  note: Pick<RemovalNote, 'removedAt'> & Partial<RemovalNote>,
+): void {
+  const volume = resource.disk?.persistence?.id ?? '';
+  const path = persistentPath(workDir, resource) ?? '';
+  const labels = (resource.reservations?.at(-1) ?? resource.reservation)?.labels?.labels ?? [];
+  const instance = labels.find(({ key }) => key === 'marathon_task_id')?.value ?? volume;
+  const origin = readEntries(workDir).find(({ restore }) => restore?.into === volume);
+  const entry: TrashEntry = origin
+    ? { ...origin, volume, definition: note.definition ?? origin.definition, bytes: undefined }
+    : { ...note, id: randomBytes(8).toString('hex'), volume, instance, reason, trashedAt: clock.now() };
+  writeEntry(workDir, entry);
+  // A volume only has a folder once a task has used it.
+  if (existsSync(path)) moveFolder(path, dataFolder(workDir, entry.id));
+  else mkdirSync(dataFolder(workDir, entry.id));
+}
+
+/**
+ * Moves an entry's data into a volume, after moving the volume's own to the trash. If the agent is killed between the
+ * two, both are in the trash.
+ */
+export function swap(trash: Trash, entry: TrashEntry & { restore: RestoreMark }, volume: Resource, note: RemovalNote) {
+  const { workDir } = trash;
+  const path = persistentPath(workDir, volume) ?? '';
+  if (existsSync(path)) moveToTrash(trash, volume, 'replaced', note);
+  writeEntry(workDir, { ...entry, restore: { ...entry.restore, into: volume.disk?.persistence?.id } });
+  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  moveFolder(dataFolder(workDir, entry.id), path);
+}
+
+/** Only root may move a read-only folder to another parent. */
+function moveFolder(from: string, to: string): void {
+  const { mode } = statSync(from);
+  const isReadOnly = (mode & 0o200) === 0;
+  if (isReadOnly) chmodSync(from, mode | 0o200);
+  renameSync(from, to);
+  if (isReadOnly) chmodSync(to, mode);
+}
+
+/** All entries, with their sizes. */
+export async function listEntries(trash: Trash): Promise<TrashEntry[]> {
+  const { workDir, closing } = trash;
+  movePending(trash);
+  const sizes = new Map<string, number>();
+  for (const { id } of readEntries(workDir).filter(({ bytes }) => bytes === undefined)) {
+    const bytes = await measureEntry(workDir, id, closing.signal);
+    sizes.set(id, bytes);
+    const entry = readEntry(workDir, id);
+    // On a full disk it is measured again next time.
+    if (entry) valueOr(() => writeEntry(workDir, { ...entry, bytes }), undefined);
+  }
+  return readEntries(workDir).map((entry) => ({ ...entry, bytes: entry.bytes ?? sizes.get(entry.id) }));
+}
+
+/** A restore pauses eviction. The pause ends by itself, since the command may be killed. */
+export function setPaused(trash: Trash, isPaused: boolean): void {
+  trash.pausedUntil = isPaused ? trash.clock.now() + hourMs : 0;
+  schedulePass(trash, isPaused ? hourMs : soonMs);
+}
+
+function schedulePass(trash: Trash, ms: number): void {
+  trash.cancelPass();
+  if (trash.closing.signal.aborted) return;
+  trash.cancelPass = trash.clock.after(ms, () => {
+    // Timers stand still while a laptop sleeps, so the ages are checked every hour.
+    if (trash.pending.size > 0 || readEntries(trash.workDir).length > 0) schedulePass(trash, hourMs);
+    evict(trash).catch((error: unknown) => {
+      if (!trash.closing.signal.aborted) trash.log.warn('evicting from the trash failed', { error });
+    });
+  });
+}
+
+/** Deletes what is past the limits, and the leftovers of interrupted changes. */
+export function evict(trash: Trash): Promise<void> {
+  const { workDir, budgets, clock, closing, log } = trash;
+  const limits = { maxAgeMs: budgets.trashDays * 24 * hourMs, maxBytes: budgets.trash * megabyte };
+  return trash.inTurn(async () => {
+    const surplus = surplusOf(await listEntries(trash), limits, clock.now());
+    for (const { id, volume } of [...surplus, ...leftovers(workDir).map((id) => ({ id, volume: undefined }))]) {
+      if (clock.now() < trash.pausedUntil || readEntry(workDir, id)?.restore) continue;
+      if (volume) log.info('evicting a volume from the trash', { volume });
+      await deleteEntry(workDir, id, closing.signal).catch((error) => log.warn('files stay in the trash', { error }));
+    }
+  });
+}

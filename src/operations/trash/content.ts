@@ -1,0 +1,73 @@
+import { type Removal, removalsOf } from '../../apps/trash/removals.ts';
+import { parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/trash.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { sleep } from '../../support/retry.ts';
+
+/** The trash of all nodes. */
+export interface ClusterTrash {
+  nodes: NodeTrash[];
+  /** The newest first. */
+  removals: Removal[];
+  /** False if volumes of removed apps are still on their way. */
+  isSettled: boolean;
+}
+
+/** How long to wait for volumes that are about to be destroyed. */
+const arrivalMs = 5000;
+
+/** All apps and pods with their instances. */
+export async function readWorkloads(marathon: MarathonClient): Promise<(AppInfo | PodStatus)[]> {
+  return (await Promise.all([marathon.appsWithTasks(), marathon.pods()])).flat();
+}
+
+/**
+ * Reads the trash. Marathon destroys volumes only after it has reported their app's removal, so this waits for those of
+ * removed apps within `group`.
+ */
+export async function readTrash(
+  { plan, marathon }: { plan: ClusterPlan; marathon: MarathonClient },
+  group: string,
+  signal: AbortSignal,
+): Promise<ClusterTrash> {
+  const deadline = performance.now() + arrivalMs;
+  for (;;) {
+    const nodes = await readTrashes(plan, signal);
+    const volumes = nodes.flatMap((node) => node.volumes).filter((id) => isOf(id, group));
+    const workloads = volumes.length > 0 ? await readWorkloads(marathon).catch(() => undefined) : undefined;
+    const used = workloads?.flatMap(volumesOf).flat() ?? volumes;
+    const isSettled = volumes.every((id) => used.includes(id));
+    const located = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ ...entry, node })));
+    if (isSettled || performance.now() > deadline) return { nodes, removals: removalsOf(located), isSettled };
+    await sleep(100, signal);
+  }
+}
+
+function isOf(volume: string, group: string): boolean {
+  const app = parseVolume(volume)?.app;
+  return app !== undefined && isWithin(app, group);
+}
+
+export function trashOn({ nodes }: Pick<ClusterTrash, 'nodes'>, name: string): NodeTrash {
+  return nodes.find(({ node }) => node === name)!;
+}
+
+export function unreachableNodes({ nodes }: Pick<ClusterTrash, 'nodes'>): string[] {
+  return nodes.filter(({ state }) => state === 'unreachable').map(({ node }) => node);
+}
+
+/** Deletes the removals of the apps within a group, or only the one with that id. @returns them */
+export async function emptyTrash(
+  trash: ClusterTrash,
+  { group, id }: { group: string; id?: string | undefined },
+  signal: AbortSignal,
+): Promise<Removal[]> {
+  const doomed = trash.removals.filter((each) => isWithin(each.app, group) && (id === undefined || each.id === id));
+  for (const entry of doomed.flatMap(({ entries }) => entries))
+    await removeEntry(trashOn(trash, entry.node), entry.id, signal);
+  return doomed;
+}

@@ -1,0 +1,71 @@
+import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
+import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/loss.ts';
+import { defaultRemoval } from '../../apps/trash/removals.ts';
+import { declaredVolumes, volumesOf } from '../../apps/trash/volumes.ts';
+import { type NodeTrash, readTrashes } from '../../cluster/trash.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import type { OperationContext } from '../context.ts';
+import type { Destination } from '../destination.ts';
+import { readTrash, readWorkloads } from './content.ts';
+
+/** With the persistence ids of the app's volumes. */
+export type VolumeLoss = DataLoss & { volumes: string[] };
+
+/** What happens to data if these apps, pods and groups are removed. */
+export async function findLosses(
+  { signal }: OperationContext,
+  { marathon, cluster }: Destination,
+  removed: readonly string[],
+): Promise<VolumeLoss[]> {
+  if (removed.length === 0) return [];
+  const found = (await readWorkloads(marathon))
+    .filter(({ id }) => removed.some((root) => isWithin(id, root)))
+    .map((each) => ({
+      app: each.id,
+      volumes: volumesOf(each).flat(),
+      declared: declaredVolumes('spec' in each ? each.spec : each),
+    }))
+    .filter(({ declared }) => declared.length > 0);
+  const nodes = cluster && found.length > 0 ? await readTrashes(cluster.plan, signal) : undefined;
+  return found.flatMap(({ app, volumes, declared }) => {
+    const fate = declared.every(({ isOnRootDisk }) => isOnRootDisk) ? fateOf(volumes, nodes) : 'disk';
+    return fate ? { app, fate, volumes } : [];
+  });
+}
+
+/** Undefined if the app has never had data. An upstream Marathon may not list the volumes of stopped instances. */
+function fateOf(volumes: readonly string[], nodes: readonly NodeTrash[] | undefined): DataLoss['fate'] | undefined {
+  if (!nodes) return 'target';
+  if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
+  if (volumes.length === 0) return undefined;
+  if (volumes.every((id) => nodes.some((node) => node.volumes.includes(id)))) return 'trash';
+  return nodes.some(({ state }) => state === 'older') ? 'older' : 'later';
+}
+
+/** Warns of each loss before it happens. */
+export async function announceLosses(
+  context: OperationContext,
+  destination: Destination,
+  removed: readonly string[],
+): Promise<VolumeLoss[]> {
+  const losses = await findLosses(context, destination, removed);
+  for (const loss of losses) context.progress.warn(describeLoss(loss));
+  return losses;
+}
+
+/** Says which of the apps that are about to be deployed have data in the trash that they lack. */
+export async function noteEarlierData(
+  { progress, signal }: OperationContext,
+  { marathon, cluster }: Destination,
+  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
+): Promise<void> {
+  const apps = definitions.flatMap(allApps).filter(({ definition }) => declaredVolumes(definition).length > 0);
+  if (!cluster || apps.length === 0) return;
+  const existing = (await readWorkloads(marathon)).map(({ id }) => id);
+  for (const { id } of apps) {
+    const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
+    if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);
+    else if (removal && !existing.includes(id))
+      progress.note(`${id} starts empty. Its earlier data is in the trash; ${restoreCommand(id)} brings it back.`);
+  }
+}

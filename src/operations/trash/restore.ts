@@ -1,0 +1,258 @@
+/**
+ * Restores a removal: marks its entries, lets Marathon create the app's volumes, stops the app, swaps the data in, and
+ * starts the app. Each step can be repeated, and the marks say what is done, so running it again finishes it.
+ */
+import { definitionOf } from '../../apps/definitions/answers.ts';
+import { isPod } from '../../apps/definitions/definition.ts';
+import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import { restoreCommand } from '../../apps/trash/loss.ts';
+import { assignVolumes, type Holder, type Located, type Removal } from '../../apps/trash/removals.ts';
+import { declaredVolumes, parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
+import type { AppInput } from '../../clients/marathon.ts';
+import {
+  copyEntry,
+  putEntry,
+  readTrashes,
+  removeEntry,
+  removeMark,
+  setPaused,
+  swapEntry,
+} from '../../cluster/trash.ts';
+import type { RestoreMark } from '../../protocols/trash.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { inStep } from '../../support/progress.ts';
+import { retry } from '../../support/retry.ts';
+import { inTurn } from '../catalog.ts';
+import type { OperationContext } from '../context.ts';
+import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
+import { submitChange } from '../deploy/submit-change.ts';
+import type { ClusterDestination } from '../destination.ts';
+import { type ClusterTrash, readTrash, readWorkloads, trashOn, unreachableNodes } from './content.ts';
+
+export interface Restored {
+  app: string;
+  id: string;
+  volumes: number;
+  instances: number;
+}
+
+type Options = Pick<DeployOptions, 'timeoutSeconds' | 'force' | 'notesInstances'>;
+
+interface Restore {
+  context: OperationContext;
+  destination: ClusterDestination;
+  options: Options;
+  trash: ClusterTrash;
+  removal: Removal;
+}
+
+/** The app as Marathon has it. */
+interface Current {
+  definition: AppInput;
+  instances: number;
+  /** Of each instance. */
+  volumes: string[][];
+}
+
+/**
+ * @param choose picks the removal, once no other command restores the app
+ * @throws DevclusterError with a hint that says how to go on
+ */
+export function restoreApp(
+  context: OperationContext,
+  destination: ClusterDestination,
+  { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
+  options: Options,
+): Promise<Restored> {
+  const turn = { id: app, doing: 'devcluster trash restore', timeoutSeconds: options.timeoutSeconds };
+  return inTurn(context, destination, turn, async () => {
+    const { signal, lastWords } = context;
+    const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
+    if (!trash.isSettled && !(await readWorkloads(destination.marathon)).some(({ id }) => id === app))
+      throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
+        hint: 'Run the command again when its tasks have ended.',
+      });
+    const restore: Restore = { context, destination, options, trash, removal: choose(trash) };
+    const mark = await prepare(restore);
+    const ready = trash.nodes.filter(({ state }) => state === 'ready');
+    const unfinished = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
+    lastWords?.add(unfinished);
+    try {
+      await Promise.all(ready.map((node) => setPaused(node, true, signal)));
+      await moveData(restore, mark).catch((error: unknown) => {
+        throw withHint(error, unfinished);
+      });
+      return await startAgain(restore, mark);
+    } finally {
+      lastWords?.delete(unfinished);
+      await Promise.allSettled(ready.map((node) => setPaused(node, false, AbortSignal.timeout(1000))));
+    }
+  });
+}
+
+/** Checks all that can be known before anything is changed. */
+async function prepare(restore: Restore): Promise<RestoreMark> {
+  const { context, trash, removal } = restore;
+  const { app, entries, missing } = removal;
+  const away = unreachableNodes(trash);
+  const needed = missing > 0 ? away : away.filter((name) => entries.some(({ node }) => node === name));
+  if (needed.length > 0) throw nodesDown(`The data of ${app}`, needed);
+  if (missing > 0 && !removal.isUnfinished)
+    context.progress.warn(`${missing} of the volumes of ${app} aren't in the trash; only the others are restored`);
+  const current = await readCurrent(restore);
+  const holders = current ? holdersOf(app, trash.nodes, current) : [];
+  const names = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
+  const lacking = entries.map(({ volume }) => parseVolume(volume)?.name ?? '').find((name) => !names.includes(name));
+  if (lacking !== undefined)
+    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} has no persistent volume '${lacking}' any more`, {
+      hint: `\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too.`,
+    });
+  const earlier = entries.find((entry) => entry.restore)?.restore;
+  // Marathon chooses which stopped instances it starts, so all of them have to run.
+  const counts = [instancesIn(removal), earlier?.instances, current?.instances, holders.length];
+  return { startedAt: earlier?.startedAt ?? Date.now(), instances: Math.max(...counts.map((count) => count ?? 0)) };
+}
+
+async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
+  const { context, destination, options, trash, removal } = restore;
+  const { signal, progress } = context;
+  const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
+  for (const { node, ...entry } of entries) await putEntry(trashOn(trash, node), entry, signal);
+  const { current, holders } = await inStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
+  const assigned = assignVolumes(entries, holders);
+  if (!assigned) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
+  if (entries.every(({ restore: { into } }) => into !== undefined)) return;
+  const stop = { title: `stop ${removal.app}`, apps: [], change: scaling(restore, current, 0) };
+  await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
+  const replaced = { removedAt: mark.startedAt, volumes: assigned.size, definition: current.definition };
+  await inStep(progress, `restore the data of ${removal.app}`, async () => {
+    for (const [id, { node, volume }] of assigned) {
+      const copies = entries.filter((entry) => entry.id === id);
+      await bringTo(restore, copies, node);
+      await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
+    }
+  });
+}
+
+/** Leaves only one copy of an entry, on that node: the others would be outdated as soon as the app runs. */
+async function bringTo({ context: { signal }, trash }: Restore, copies: readonly Located[], target: string) {
+  const others = copies.filter(({ node }) => node !== target);
+  if (others.length === copies.length) {
+    const { node, ...entry } = others[0]!;
+    await copyEntry(trashOn(trash, node), trashOn(trash, target), entry, signal);
+  }
+  for (const { node, id } of others) await removeEntry(trashOn(trash, node), id, signal);
+}
+
+/** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
+async function awaitVolumes(restore: Restore): Promise<{ current: Current; holders: Holder[] }> {
+  const { context, destination, options, trash, removal } = restore;
+  const { signal } = context;
+  const { marathon, own, cluster } = destination;
+  const wanted = instancesIn(removal);
+  const before = await readCurrent(restore);
+  if (!before || holdersOf(removal.app, trash.nodes, before).length < wanted) {
+    const create: Change = (force) => {
+      const definition = withInstances(storedDefinition(removal), wanted);
+      return isPod(definition) ? marathon.putPod(definition, force) : marathon.putApp(definition, force);
+    };
+    const change = before ? scaling(restore, before, Math.max(wanted, before.instances)) : create;
+    await submitChange(change, own.isAbandoned, options.force === true);
+  }
+  const look = async () => {
+    const current = await readCurrent(restore);
+    const holders = current ? holdersOf(removal.app, await readTrashes(cluster.plan, signal), current) : [];
+    if (current && holders.length >= wanted) return { current, holders };
+    const message = `${removal.app} has volumes for ${holders.length} of ${wanted} instances`;
+    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, { hint: '`devcluster apps` says why.' });
+  };
+  return retry(look, { timeoutMs: options.timeoutSeconds * 1000, maxDelayMs: 200, signal });
+}
+
+/** The marks go last, so that the command can be repeated until the app runs. They also go if it fails to. */
+async function startAgain(restore: Restore, { instances }: RestoreMark): Promise<Restored> {
+  const { context, destination, options, removal } = restore;
+  const { app, id } = removal;
+  const ids = new Set(removal.entries.map((entry) => entry.id));
+  const finish = async () => {
+    for (const node of await readTrashes(destination.cluster.plan, context.signal))
+      for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
+  };
+  const change: Change = async (force) => {
+    const current = await readCurrent(restore);
+    if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
+    return scaling(restore, current, instances)(force);
+  };
+  const start = { title: `start ${app}`, apps: [app], change };
+  await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
+    if (!(error instanceof DevclusterError) || error.kind !== 'deployment')
+      throw withHint(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
+    await finish();
+    throw withHint(error, 'Its data is restored.');
+  });
+  await finish();
+  return { app, id, volumes: ids.size, instances };
+}
+
+async function readCurrent({ destination, removal }: Restore): Promise<Current | undefined> {
+  const found = (await readWorkloads(destination.marathon)).find(({ id }) => id === removal.app);
+  const instances = found && ('spec' in found ? found.spec.scaling.instances : found.instances);
+  return found && { definition: definitionOf(found), instances: instances ?? 0, volumes: volumesOf(found) };
+}
+
+/**
+ * Instances whose volumes no agent has are left out: Marathon may still list one that it has released.
+ * @throws DevclusterError if the node of an instance can't take part
+ */
+function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current): Holder[] {
+  return current.volumes.flatMap((volumes) => {
+    const holder = nodes.find((node) => volumes.some((id) => node.volumes.includes(id)));
+    if (holder) return { node: holder.node, volumes };
+    const away = unreachableNodes({ nodes });
+    if (away.length > 0) throw nodesDown(`A volume of ${app}`, away);
+    if (nodes.every(({ state }) => state === 'ready')) return [];
+    throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
+      hint: '`devcluster up` upgrades nodes of an older devcluster.',
+    });
+  });
+}
+
+function scaling({ destination: { marathon } }: Restore, current: Current, instances: number): Change {
+  const { definition } = current;
+  // Marathon would restart a pod that is put unchanged.
+  if (current.instances === instances) return (force) => marathon.putApps([], force);
+  if (isPod(definition)) return (force) => marathon.putPod(withInstances(definition, instances), force);
+  return (force) => marathon.patchApp(definition.id, { instances }, force);
+}
+
+function withInstances(definition: AppInput, instances: number): AppInput {
+  return isPod(definition) ? { ...definition, scaling: { kind: 'fixed', instances } } : { ...definition, instances };
+}
+
+/** The newest: stopped instances may have had older ones. */
+function storedDefinition({ app, id, entries }: Removal): AppInput {
+  const [newest] = entries
+    .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
+    .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
+  if (newest) return definitionOf(newest);
+  throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
+    hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
+  });
+}
+
+function instancesIn({ entries }: Removal): number {
+  return new Set(entries.map(({ instance }) => instance)).size;
+}
+
+function nodesDown(what: string, nodes: readonly string[]): DevclusterError {
+  const message = `${what} needs ${nodes.join(' or ')}, whose agent is unreachable`;
+  return new DevclusterError('missing', 'NODE_NOT_RUNNING', message, {
+    hint: 'Bring it back with `devcluster up`, then run the command again.',
+  });
+}
+
+function withHint(error: unknown, more: string): unknown {
+  if (!(error instanceof DevclusterError)) return error;
+  const { kind, code, message, hint, details } = error;
+  return new DevclusterError(kind, code, message, { hint: hint ? `${hint} ${more}` : more, details, cause: error });
+}

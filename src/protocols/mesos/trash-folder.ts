@@ -1,0 +1,59 @@
+/**
+ * An agent's trash on the disk: `trash/ID/entry.json` and `trash/ID/data` in its work folder. Each change is one rename
+ * or unlink, so a kill leaves every entry whole. Commands use it too, for a local node that is down.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { valueOr } from '../../support/errors.ts';
+import { writeFileAtomicSync } from '../../support/files.ts';
+import type { TrashEntry } from '../trash.ts';
+import { measure, removeSandboxes } from './ended-sandboxes.ts';
+
+export const trashFolder = (workDir: string) => join(workDir, 'trash');
+export const dataFolder = (workDir: string, id: string) => join(trashFolder(workDir), id, 'data');
+const entryFile = (workDir: string, id: string) => join(trashFolder(workDir), id, 'entry.json');
+const idsIn = (workDir: string) => valueOr(() => readdirSync(trashFolder(workDir)), []);
+
+/** The stored entry, whether or not it has data. */
+export function storedEntry(workDir: string, id: string): TrashEntry | undefined {
+  return valueOr(() => JSON.parse(readFileSync(entryFile(workDir, id), 'utf8')) as TrashEntry, undefined);
+}
+
+/** `into` is stored before the data is moved, so it only counts once the data has left. */
+export function readEntry(workDir: string, id: string): TrashEntry | undefined {
+  const entry = storedEntry(workDir, id);
+  if (!existsSync(dataFolder(workDir, id))) return entry?.restore?.into === undefined ? undefined : entry;
+  return entry?.restore ? { ...entry, restore: { ...entry.restore, into: undefined } } : entry;
+}
+
+export function readEntries(workDir: string): TrashEntry[] {
+  return idsIn(workDir).flatMap((id) => readEntry(workDir, id) ?? []);
+}
+
+/** The ids of what an interrupted change has left. Data with a damaged entry isn't among them. */
+export function leftovers(workDir: string): string[] {
+  const isDamaged = (id: string) => existsSync(entryFile(workDir, id)) && existsSync(dataFolder(workDir, id));
+  return idsIn(workDir).filter((id) => !readEntry(workDir, id) && !isDamaged(id));
+}
+
+export function writeEntry(workDir: string, entry: TrashEntry): void {
+  const file = entryFile(workDir, entry.id);
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  writeFileAtomicSync(file, JSON.stringify(entry), { flush: true });
+}
+
+export async function measureEntry(workDir: string, id: string, signal: AbortSignal): Promise<number> {
+  const data = dataFolder(workDir, id);
+  if (valueOr(() => readdirSync(data).length === 0, !existsSync(data))) return 0;
+  const bytes = (await measure([data], signal)).get(data) ?? 0;
+  signal.throwIfAborted();
+  // Some file systems need no blocks for small files.
+  return Math.max(1, bytes);
+}
+
+/** Needs no free space. @throws Error if files are left */
+export async function deleteEntry(workDir: string, id: string, signal: AbortSignal): Promise<void> {
+  const file = entryFile(workDir, id);
+  rmSync(file, { force: true });
+  for (const reason of (await removeSandboxes(workDir, [dirname(file)], signal)).values()) throw new Error(reason);
+}

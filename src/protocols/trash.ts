@@ -1,0 +1,60 @@
+/**
+ * The trash of an embedded agent, which keeps destroyed persistent volumes. Its routes, below `trashPath`:
+ *
+ *   GET    /           `TrashContent`
+ *   PUT    /pause      stops evicting for an hour, or until DELETE /pause
+ *   PUT    /ID         stores a `TrashEntry`: to mark it, or before its data is copied from another node
+ *   GET    /ID/data    the data as a tar archive; PUT stores it
+ *   POST   /ID/swap    moves the data into a volume, and that volume's data into the trash; see `Swap`
+ *   DELETE /ID/mark    ends a restore: deletes the entry if its data is in a volume
+ *   DELETE /ID
+ */
+export const trashPath = '/devcluster/trash';
+
+/** What the embedded Marathon adds to a DESTROY operation, as JSON. */
+export interface RemovalNote {
+  /** Milliseconds since 1970; the same for all volumes that an app lost together. */
+  removedAt: number;
+  /** How many these are, on all nodes. */
+  volumes: number;
+  /** Of the app or pod, as Marathon's API shows it. */
+  definition?: object | undefined;
+}
+
+/** One volume. Only `removedAt` is known of the note if another framework, or an older Marathon, destroyed it. */
+export interface TrashEntry extends Partial<RemovalNote> {
+  id: string;
+  /** Its persistence id. */
+  volume: string;
+  /** The id of Marathon's instance that had it. */
+  instance: string;
+  reason: 'removed' | 'replaced';
+  removedAt: number;
+  /** When the age limit began to count. */
+  trashedAt: number;
+  /** 0 for an empty volume; absent until it is measured. */
+  bytes?: number | undefined;
+  /** Set from the start of a restore to its end. Such an entry is never evicted. */
+  restore?: RestoreMark | undefined;
+}
+
+export interface RestoreMark {
+  startedAt: number;
+  /** How many instances run afterwards. */
+  instances: number;
+  /** The persistence id of the volume that has the entry's data now. */
+  into?: string | undefined;
+}
+
+export interface TrashContent {
+  entries: TrashEntry[];
+  /** The persistence ids of the agent's volumes that would go to the trash. */
+  volumes: string[];
+}
+
+export interface Swap {
+  /** The persistence id of a volume that no task uses. */
+  volume: string;
+  /** For the entry with its present data. */
+  replaced: RemovalNote;
+}

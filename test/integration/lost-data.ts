@@ -1,0 +1,133 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import type { Result, Workplace } from './devcluster.ts';
+
+/** The ways to lose a PostgreSQL's data by mistake, for clusters of processes and in Docker. */
+
+const versions = '/usr/lib/postgresql';
+export const postgres = existsSync(versions)
+  ? readdirSync(versions)
+      .map((version) => join(versions, version, 'bin'))
+      .find((folder) => ['postgres', 'psql'].every((name) => existsSync(join(folder, name))))
+  : undefined;
+
+/** Runs the first command of devcluster in a text that matches. */
+export async function follow(place: Workplace, { stdout, stderr }: Result, command: RegExp): Promise<Result> {
+  const commands = [...`${stdout}${stderr}`.matchAll(/devcluster(?:\.js)? ([^`'\n]+)[`']/g)].map(
+    ([, words = '']) => words,
+  );
+  const found = commands.find((words) => command.test(words));
+  expect(found, `${stdout}${stderr}`).toBeDefined();
+  const result = await place.run(...found!.split(' '));
+  expect(result.code, result.stderr).toBe(0);
+  return result;
+}
+
+interface Setting {
+  place(): Workplace;
+  /** A command that sets `as` to the prefix for a user that PostgreSQL accepts. */
+  prepare: string;
+  /** The container with this persistent volume. */
+  container(volume: object): object;
+}
+
+const small = { cpus: 0.1, mem: 64 };
+const web = { ...small, id: 'web', cmd: 'exec sleep 100000' };
+
+function database({ prepare, container }: Setting, node: string) {
+  const cmd = `${prepare}
+    [ -d data/db ] || { rm -rf data/new; $as ${postgres}/initdb -N -U test --locale=C -D data/new && mv data/new data/db; }
+    exec $as ${postgres}/postgres -D data/db -h $HOST -p $PORT0 -k '' -F`;
+  const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 100 } };
+  return { ...small, id: 'db', role: 'gr', cmd, constraints: [['node', 'IS', node]], container: container(volume) };
+}
+
+/** The tests share one database, whose row each of them has to bring back. The cluster needs two nodes. */
+export function testLostData(setting: Setting): void {
+  const run = (...args: string[]) => setting.place().run(...args);
+  const write = (name: string, value: object) => writeFile(join(setting.place().folder, name), JSON.stringify(value));
+  const group = (...apps: object[]) => write('gr.json', { id: '/gr', apps });
+  const db = (node = 'node-1') => database(setting, node);
+  const sql = (query: string) => {
+    const psql = `${postgres}/psql -h $HOST -p $PORT0 -U test -At postgres -c`;
+    return run('exec', '/gr/db', '--', 'sh', '-c', `until ${psql} ''; do sleep 0.2; done; ${psql} "${query}"`);
+  };
+  const seesRows = async () => expect((await sql('select * from notes')).stdout).toBe('precious\n');
+  const restores = async (said: Result) => {
+    await follow(setting.place(), said, /^trash restore \/gr\/db$/);
+    await seesRows();
+  };
+
+  test('`up` names a database that was dropped from a group, and how to get it back', async () => {
+    await group(db(), web);
+    await write('devcluster.yml', {
+      apps: ['gr.json'],
+      samples: false,
+      nodes: [{ control: true }, { control: false }],
+    });
+    await setting.place().json('up');
+    await sql("create table notes as select 'precious'");
+    await group(web);
+    const dropped = await run('up');
+    expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
+    await restores(dropped);
+  });
+
+  test('`deploy --rollback` restores the data by itself', async () => {
+    await group({ ...web, cmd: 'exit 1', backoffSeconds: 0 });
+    const failed = await run('deploy', '--rollback', 'gr.json');
+    expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
+    await seesRows();
+  });
+
+  test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
+    await group(web, { ...web, id: 'new' });
+    expect((await run('diff', 'gr.json')).stdout).toMatch(/db is removed, with its data.*trash restore \/gr\/db/s);
+    const deployed = await run('deploy', 'gr.json');
+    expect(deployed.stdout).toMatch(/^deployed: \/gr\/new(, \/gr\/web)?\nremoved: \/gr\/db\n$/);
+    await restores(deployed);
+  });
+
+  test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
+    await group(db(), web);
+    const { child, ended } = setting.place().start(['deploy', '--watch', 'gr.json']);
+    let said = '';
+    child.stderr?.on('data', (chunk) => {
+      said += chunk;
+    });
+    const says = (text: RegExp) => vi.waitFor(() => expect(said).toMatch(text), { timeout: 60_000 });
+    try {
+      await says(/deploy \/gr.* in /);
+      await group({ ...db(), id: 'bd' }, web);
+      await says(/Not deployed: that would remove \/gr\/db with its data/);
+      await group(db(), { ...web, env: { SAVED: 'again' } });
+      await says(/SAVED.*deploy \/gr.* in /s);
+    } finally {
+      child.kill('SIGINT');
+      await ended;
+    }
+    await seesRows();
+  });
+
+  test('a group with the id / reports what it removed', async () => {
+    await write('root.json', { id: '/', groups: [{ id: 'other', apps: [web] }] });
+    const deployed = await run('deploy', 'root.json');
+    expect(deployed.stdout).toMatch(/^deployed: \/other\/web\nremoved: .*\/gr\/db/);
+    await restores(deployed);
+  });
+
+  test('after `remove`, the app starts empty on another node, and the restore keeps what it wrote there', async () => {
+    expect((await run('remove', '/gr/db')).stderr).toContain('Removing /gr/db moves its data to the trash');
+    await group(db('node-2'));
+    const again = await run('deploy', 'gr.json');
+    expect(again.stderr).toContain('/gr/db starts empty');
+    await sql("create table notes as select 'newer'");
+    await restores(again);
+    expect((await run('trash', 'restore', '/gr/db')).stderr).toContain('is what its last restore replaced');
+    const { removals } = await setting.place().json<{ removals: { id: string }[] }>('trash');
+    await setting.place().json('trash', 'restore', '/gr/db', '--id', removals[0]!.id);
+    expect((await sql('select * from notes')).stdout).toBe('newer\n');
+  });
+}

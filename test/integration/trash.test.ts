@@ -1,0 +1,152 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import type { ClientRequest } from 'node:http';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { defaultRemoval } from '../../src/apps/trash/removals.ts';
+import { createClusterContext } from '../../src/cluster/context.ts';
+import type { PlannedRecord } from '../../src/cluster/record.ts';
+import { clusterApps } from '../../src/operations/destination.ts';
+import { restoreApp } from '../../src/operations/trash/restore.ts';
+import { silentProgress } from '../../src/support/progress.ts';
+import { skipped } from '../support/skipped.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+import { follow, postgres, testLostData } from './lost-data.ts';
+
+let place: Workplace;
+beforeAll(async () => {
+  place = await createWorkplace();
+});
+afterAll(() => place?.close());
+
+const write = (name: string, value: object) => writeFile(join(place.folder, name), JSON.stringify(value));
+
+describe.skipIf(skipped(postgres !== undefined, 'restoring a PostgreSQL', "Debian's postgresql is missing"))(
+  'PostgreSQL',
+  () =>
+    testLostData({
+      place: () => place,
+      prepare: `[ "$(id -u)" != 0 ] || as='unshare --user --map-user=65534 --map-group=65534'`,
+      container: (volume) => ({ type: 'MESOS', volumes: [volume] }),
+    }),
+);
+
+describe('other data', () => {
+  const config = { samples: false, nodes: [{ control: true }, { control: false }] };
+  beforeAll(async () => {
+    await write('devcluster.yml', config);
+    await place.json('up');
+  });
+
+  /** Writes a word of its own into both of its volumes, unless they have one. */
+  const pod = (node: string) => ({
+    id: '/pods/pair',
+    role: 'pods',
+    scaling: { kind: 'fixed', instances: 2 },
+    scheduling: { placement: { constraints: [{ fieldName: 'node', operator: 'IS', value: node }] } },
+    volumes: ['a', 'b'].map((name) => ({ name, persistent: { size: 5 } })),
+    containers: [
+      {
+        name: 'main',
+        resources: { cpus: 0.1, mem: 16 },
+        exec: { command: { shell: 'for v in a b; do [ -f $v/word ] || echo $$ > $v/word; done; exec sleep 100000' } },
+        volumeMounts: ['a', 'b'].map((name) => ({ name, mountPath: name })),
+      },
+    ],
+  });
+
+  async function open(signal: AbortSignal) {
+    const context = { env: place.environment, cwd: place.folder, progress: silentProgress, signal };
+    const clusters = createClusterContext(context);
+    const record = (await clusters.records.read(place.cluster)) as PlannedRecord;
+    const cluster = { record, plan: record.plan, runtime: await clusters.runtime('process') };
+    return { context, destination: clusterApps(context, cluster) };
+  }
+
+  /** For each instance of the pod, the words in its volumes. */
+  async function wordsOn(node: number): Promise<string[]> {
+    const { marathon, cluster } = (await open(new AbortController().signal)).destination;
+    const folder = join(cluster.plan.nodes[node]!.site.dataDir, 'mesos-agent/volumes/roles/pods');
+    const read = ({ persistenceId }: { persistenceId: string }) =>
+      readFile(join(folder, persistenceId, 'word'), 'utf8');
+    const { instances } = (await marathon.pods())[0]!;
+    const words = await Promise.all(instances.map(({ localVolumes }) => Promise.all(localVolumes.map(read))));
+    return words.map((pair) => pair.join()).sort();
+  }
+
+  /** Restores the pod, and stops as if killed when its nth change of anything has been answered. */
+  async function restoreUntil(changes: number): Promise<boolean> {
+    const kill = new AbortController();
+    let left = changes;
+    const count = (message: unknown) => {
+      if ((message as { request: ClientRequest }).request.method !== 'GET' && --left === 0) kill.abort();
+    };
+    const { context, destination } = await open(kill.signal);
+    subscribe('http.client.response.finish', count);
+    const app = '/pods/pair';
+    try {
+      const choose = ({ removals }: { removals: Parameters<typeof defaultRemoval>[0] }) =>
+        defaultRemoval(removals, app)!;
+      await restoreApp(context, destination, { app, choose }, { timeoutSeconds: 120, force: true });
+      return true;
+    } catch (error) {
+      if (kill.signal.aborted) return false;
+      throw error;
+    } finally {
+      unsubscribe('http.client.response.finish', count);
+    }
+  }
+
+  test('a restore of several instances and volumes to another node survives an interrupt after every change', async () => {
+    await write('pod.json', pod('node-1'));
+    await place.json('deploy', 'pod.json');
+    const words = await wordsOn(0);
+    await place.json('remove', '/pods/pair');
+    await write('pod.json', pod('node-2'));
+    await place.json('deploy', 'pod.json');
+    let changes = 1;
+    while (!(await restoreUntil(changes))) changes++;
+    expect(changes).toBeGreaterThan(8);
+    expect(await wordsOn(1)).toEqual(words);
+    expect(await place.json('trash', 'list', '/pods')).toMatchObject({
+      removals: [{ reason: 'replaced', nodes: ['node-2'], state: 'complete' }],
+    });
+  });
+
+  test('data on a node that is down stays in the trash, also through `down --keep-data`, until it is restored', async () => {
+    const words = await wordsOn(1);
+    await place.json('remove', '/pods');
+    await place.json('trash');
+    await place.json('node', 'kill', 'node-2');
+    const refused = await place.run('trash', 'restore', '/pods/pair');
+    expect([refused.code, refused.stderr]).toEqual([3, expect.stringContaining('needs node-2')]);
+    await write('devcluster.yml', { ...config, components: { console: false } });
+    await follow(place, await place.run('up'), /^down --keep-data/);
+    await follow(place, refused, /^up$/);
+    await place.json('trash', 'restore', '/pods/pair');
+    expect(await wordsOn(1)).toEqual(words);
+  });
+
+  test('the hint after a failed change of a catalog entry brings it back with its data', async () => {
+    await mkdir(join(place.folder, 'notes'));
+    const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
+    const entry = { id: 'notes', role: 'catalog', mem: 16, backoffSeconds: 0, container: { type: 'MESOS', volumes } };
+    await write('notes/marathon.json', { ...entry, cmd: 'echo row >> data/rows; exec sleep 100000' });
+    await place.json('catalog', 'add', './notes');
+    await write('notes/marathon.json', { ...entry, cmd: 'exit 1' });
+    const failed = await place.run('catalog', 'add', './notes');
+    expect(failed.stderr).not.toContain('remove');
+    await follow(place, failed, /^rollback/);
+    expect((await place.run('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+  });
+
+  test('`trash empty` deletes it all, also on a node that is down', async () => {
+    await place.json('remove', '/pods');
+    await place.json('trash');
+    await place.json('node', 'kill', 'node-2');
+    expect((await place.run('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
+    const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
+    for (const { site } of nodes) expect(await readdir(join(site.dataDir, 'mesos-agent/trash'))).toEqual([]);
+    expect((await place.run('down')).stdout).toContain('Its data is deleted.');
+  });
+});

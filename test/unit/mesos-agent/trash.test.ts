@@ -1,0 +1,124 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import { surplusOf } from '../../../src/embedded/mesos-agent/trash/eviction.ts';
+import {
+  closeTrash,
+  discard,
+  evict,
+  listEntries,
+  openTrash,
+  setPaused,
+  swap,
+  type Trash,
+} from '../../../src/embedded/mesos-agent/trash/trash.ts';
+import { dataFolder, readEntries, trashFolder, writeEntry } from '../../../src/protocols/mesos/trash-folder.ts';
+import type { Resource } from '../../../src/protocols/mesos/types.ts';
+import type { TrashEntry } from '../../../src/protocols/trash.ts';
+import { systemClock } from '../../../src/support/clock.ts';
+import { silentLogger } from '../../../src/support/logger.ts';
+
+const dayMs = 86_400_000;
+let now: number;
+let trash: Trash;
+
+beforeEach(() => {
+  now = 0;
+  const workDir = mkdtempSync(join(tmpdir(), 'agent-trash-'));
+  const clock = { ...systemClock, now: () => now, after: () => () => {} };
+  trash = openTrash({ workDir, budgets: { trash: 1, trashDays: 7 }, clock, log: silentLogger });
+  return () => {
+    closeTrash(trash);
+    rmSync(workDir, { recursive: true, force: true });
+  };
+});
+
+const folderOf = (id: string) => join(trash.workDir, 'volumes/roles/db', id);
+const rowsIn = (folder: string) => readFileSync(join(folder, 'rows'), 'utf8');
+const trashedRows = () => readEntries(trash.workDir).map(({ id }) => rowsIn(dataFolder(trash.workDir, id)));
+const note = { removedAt: 1, volumes: 1 };
+const restore = { startedAt: 1, instances: 1 };
+
+function volume(id: string): Resource {
+  mkdirSync(folderOf(id), { recursive: true });
+  writeFileSync(join(folderOf(id), 'rows'), id);
+  return { name: 'disk', type: 'SCALAR', role: 'db', disk: { persistence: { id } } };
+}
+
+function marked(id: string) {
+  discard(trash, volume(id), note);
+  const entry = { ...readEntries(trash.workDir)[0]!, restore };
+  writeEntry(trash.workDir, entry);
+  return entry;
+}
+
+test('the size limit evicts whole removals, the oldest first, but never the newest with data or one being restored', () => {
+  const entry = (id: string, minute: number, more: Partial<TrashEntry> = {}): TrashEntry => {
+    const at = minute * 60_000;
+    return { id, volume: id, instance: id, reason: 'removed', removedAt: at, trashedAt: at, bytes: 10, ...more };
+  };
+  const entries = [
+    entry('restoring', 0, { restore }),
+    entry('oldest', 10),
+    entry('its other volume', 10),
+    entry('older', 20),
+    entry('of the same group', 29.9),
+    entry('newest', 30),
+    entry('empty', 40, { bytes: 0 }),
+    entry('replaced', 50, { reason: 'replaced' }),
+  ];
+  const evicted = (maxBytes: number) => surplusOf(entries, { maxAgeMs: dayMs, maxBytes }, 0).map(({ id }) => id);
+  expect(evicted(70)).toEqual([]);
+  expect(evicted(69)).toEqual(['oldest', 'its other volume']);
+  expect(evicted(1)).toEqual(['oldest', 'its other volume', 'older']);
+});
+
+test('a volume is kept for its days, and beyond them while a restore runs', async () => {
+  discard(trash, volume('old'), note);
+  now = 7 * dayMs - 1;
+  await evict(trash);
+  setPaused(trash, true);
+  now++;
+  await evict(trash);
+  expect(trashedRows()).toEqual(['old']);
+  now += 3_600_000;
+  await evict(trash);
+  expect(readdirSync(trashFolder(trash.workDir))).toEqual([]);
+});
+
+test("a volume that can't be moved stays, and is moved later", async () => {
+  writeFileSync(trashFolder(trash.workDir), '');
+  discard(trash, volume('old'), note);
+  expect(rowsIn(folderOf('old'))).toBe('old');
+  rmSync(trashFolder(trash.workDir));
+  await listEntries(trash);
+  expect(trashedRows()).toEqual(['old']);
+});
+
+test('a swap that was killed before its last rename loses nothing, and can be repeated', () => {
+  const [entry, target] = [marked('old'), volume('new')];
+  swap(trash, entry, target, note);
+  renameSync(folderOf('new'), dataFolder(trash.workDir, entry.id));
+  expect(trashedRows().sort()).toEqual(['new', 'old']);
+  expect(readEntries(trash.workDir).map((each) => each.restore?.into)).toEqual([undefined, undefined]);
+  swap(trash, entry, target, note);
+  expect(rowsIn(folderOf('new'))).toBe('old');
+  expect(readEntries(trash.workDir)).toHaveLength(2);
+});
+
+test('if the app is removed during a restore, its data returns to the entry that it came from', () => {
+  const [entry, target] = [marked('old'), volume('new')];
+  swap(trash, entry, target, note);
+  discard(trash, target, { ...note, removedAt: 2 });
+  expect(rowsIn(dataFolder(trash.workDir, entry.id))).toBe('old');
+  expect(readEntries(trash.workDir)).toHaveLength(2);
+});
+
+test('eviction removes an interrupted copy, but not data whose entry is damaged', async () => {
+  const entry = marked('old');
+  writeEntry(trash.workDir, { ...entry, id: 'copy' });
+  writeFileSync(join(trashFolder(trash.workDir), entry.id, 'entry.json'), '{');
+  await evict(trash);
+  expect(readdirSync(trashFolder(trash.workDir))).toEqual([entry.id]);
+});
