@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { GroupInput } from '../../clients/marathon.ts';
-import { type Json, renderStrings } from './template.ts';
+import type { Json } from './template.ts';
 
 /** Values for the templates of the sample apps. */
 export interface SampleValues {
@@ -21,6 +21,8 @@ export const samplesGroup = '/samples';
 export async function sampleDefinitions(templatesDir: string, values: SampleValues): Promise<GroupInput> {
   const file = join(templatesDir, 'samples', 'samples.json');
   const parsed = JSON.parse(await readFile(file, 'utf8')) as Json;
+  // Handlebars is slow to load, and most users of this file only need `samplesGroup`.
+  const { renderStrings } = await import('./template.ts');
   const rendered = renderStrings(parsed, { ...values, marathon: { name: 'marathon' } }, file) as unknown as GroupInput;
   const apps = (rendered.apps as SampleApp[]).map((app) =>
     // One on each node, since more could never be placed.

@@ -1,5 +1,5 @@
 import { DevclusterError } from '../../support/errors.ts';
-import { type Json, mapStrings } from './template.ts';
+import { type Json, mapStrings } from './map-strings.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 

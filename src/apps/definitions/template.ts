@@ -2,8 +2,9 @@ import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { nearest } from '../../support/nearest.ts';
 import { valueAt } from '../../support/value-at.ts';
+import { type Json, mapStrings } from './map-strings.ts';
 
-export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
+export type { Json };
 
 /**
  * Applies handlebars to every key and string value of a parsed document, so that values can't break its syntax and
@@ -23,23 +24,6 @@ export function renderStrings(
       ? (numberOf(text, values) ?? renderString(text, values, `${source}, at ${place || '/'}`, known))
       : text,
   );
-}
-
-/** Changes keys, too. */
-export function mapStrings(document: Json, change: (text: string, place: string) => Json): Json {
-  const visit = (value: Json, place: string): Json => {
-    if (typeof value === 'string') return change(value, place);
-    if (Array.isArray(value)) return value.map((element, i) => visit(element, `${place}/${i}`));
-    if (value !== null && typeof value === 'object')
-      return Object.fromEntries(
-        Object.entries(value).map(([key, member]) => {
-          const inside = `${place}/${key}`;
-          return [String(change(key, inside)), visit(member as Json, inside)];
-        }),
-      );
-    return value;
-  };
-  return visit(document, '');
 }
 
 /** The number that the text stands for, if it consists of a single name. */

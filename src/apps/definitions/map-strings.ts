@@ -1,0 +1,18 @@
+export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
+
+/** Changes keys, too. */
+export function mapStrings(document: Json, change: (text: string, place: string) => Json): Json {
+  const visit = (value: Json, place: string): Json => {
+    if (typeof value === 'string') return change(value, place);
+    if (Array.isArray(value)) return value.map((element, i) => visit(element, `${place}/${i}`));
+    if (value !== null && typeof value === 'object')
+      return Object.fromEntries(
+        Object.entries(value).map(([key, member]) => {
+          const inside = `${place}/${key}`;
+          return [String(change(key, inside)), visit(member as Json, inside)];
+        }),
+      );
+    return value;
+  };
+  return visit(document, '');
+}
