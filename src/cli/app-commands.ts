@@ -120,7 +120,7 @@ export const appCommands = [
     summary: 'go back to an earlier version of an app',
     arguments: [app],
     options: [
-      { flags: '--to <version>', summary: 'version or commit from `history`; default: the previous one' },
+      { flags: '--to <version>', summary: 'version or commit from `history`; default: the last that did not fail' },
       ...waiting,
     ],
   },
@@ -203,14 +203,19 @@ nodes, so name your files by their full paths.`,
   {
     name: 'events',
     group: 'apps',
-    summary: "stream Marathon's events",
+    summary: "stream Marathon's events, or show what happened",
     options: [
-      { flags: '-f, --follow', summary: 'always on, since past events are not kept' },
+      { flags: '--since <time>', summary: 'print the history instead, since 30s, 5m, 2h, or a date and time' },
+      { flags: '-f, --follow', summary: 'with --since: go on printing; otherwise always on' },
       { flags: '--app <id>', summary: 'only of an app or group' },
       { flags: '--type <type>', summary: 'only of a type, such as deployment_success; repeatable', type: 'list' },
       targetOption,
     ],
-    examples: ['devcluster events --app /shop', 'devcluster events --json | jq .eventType'],
+    examples: [
+      'devcluster events --since 1h',
+      'devcluster events --app /shop',
+      'devcluster events --json | jq .eventType',
+    ],
   },
   {
     name: 'secret',

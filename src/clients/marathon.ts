@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { eventData } from '../protocols/event-stream.ts';
 import { endWithLeader } from '../protocols/leading-stream.ts';
+import { type Activity, type ActivityQuery, activityRequest } from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage } from '../protocols/marathon/definition/explain.ts';
 import { findMarathonLeader } from '../protocols/marathon/leader.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
@@ -18,7 +19,7 @@ import type {
   Task,
 } from '../protocols/marathon/types.ts';
 import { type Cancel, systemClock } from '../support/clock.ts';
-import { DevclusterError, ifFound } from '../support/errors.ts';
+import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http-client.ts';
 import { groupInParts } from './group-parts.ts';
 import { askAny, authorization, type Endpoint, noteAnswer, urlsInOrder } from './http.ts';
@@ -87,6 +88,10 @@ export interface MarathonClient {
   resetDelay(id: string): Promise<void>;
   /** Live events until the signal aborts or the stream ends. The first one is `event_stream_attached`. */
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
+  /** The embedded Marathon's record of what happened; undefined if this Marathon keeps none. @internal */
+  activity(query: ActivityQuery): Promise<Activity | undefined>;
+  /** Removes the entries of a group from that record. @returns them @internal */
+  clearActivity(group: string): Promise<Activity | undefined>;
 }
 
 /** An entry of the queue whose `app` can be read even if it is a pod's; see {@link QueuedPod}. */
@@ -159,8 +164,17 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
     queue: async () => (await call<{ queue: (QueueItem | QueuePodItem)[] }>('GET', '/v2/queue')).queue.map(queued),
     resetDelay: (id) => call('DELETE', `/v2/queue${encodePath(id)}/delay`),
     events: (signal, types) => readEvents(endpoint, signal, types ?? []),
+    activity: (query) => askActivity(endpoint, 'GET', query),
+    clearActivity: (app) => askActivity(endpoint, 'DELETE', { app }),
   };
   return client;
+}
+
+/** Other Marathons, and proxies in front of them, answer with an error or a page. */
+async function askActivity(endpoint: Endpoint, method: string, query: ActivityQuery): Promise<Activity | undefined> {
+  const { status, body } = await askAny('Marathon', endpoint, activityRequest(query), { method, maxRedirects: 0 });
+  const json = valueOr(() => JSON.parse(body.toString('utf8')) as Activity | null, null);
+  return status === 200 && Array.isArray(json?.entries) ? json : undefined;
 }
 
 /**

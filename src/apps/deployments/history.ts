@@ -5,7 +5,9 @@ import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { findPod, readApp } from '../find-pod.ts';
+import { describeEnd } from '../troubles/cause.ts';
 import { compareApp, type Difference } from './differences.ts';
+import { shortCommit } from './restore-plan.ts';
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
@@ -16,6 +18,8 @@ export interface AppVersion {
   branch?: string;
   instances: number;
   image?: string;
+  /** Why it is known to have failed. */
+  failure?: string;
   /** The changes from the previous version; undefined for the oldest one shown. */
   differences?: Difference[];
 }
@@ -29,7 +33,9 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);
   // One more, to compare the oldest one with.
   const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
+  const failureOf = await readFailures(marathon, id);
   return definitions.slice(0, limit).map((app, i) => {
+    const failure = failureOf(app);
     const before = definitions[i + 1];
     const [image] = imagesOf({ ...app });
     return {
@@ -38,51 +44,86 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
       ...sourceOf(app),
       instances: 'scaling' in app ? app.scaling.instances : app.instances,
       ...(image === undefined ? {} : { image }),
+      ...(failure === undefined ? {} : { failure }),
       ...(before ? { differences: compareApp(before as AppInfo | PodJson, { ...app }).differences } : {}),
     };
   });
 }
 
+/** A version to restore. */
+export interface FoundVersion {
+  version: string;
+  /** Newer ones that are known to have failed. */
+  skipped: { version: string; failure: string }[];
+}
+
 /**
  * The version to restore: the named one, the newest one of a commit, or the newest earlier one that differs from the
- * current one.
+ * current one and isn't known to have failed.
  * @param to a version, or the beginning of a commit's hash
  * @throws DevclusterError notFound
  */
-export async function findVersion(marathon: MarathonClient, id: string, to: string | undefined): Promise<string> {
+export async function findVersion(marathon: MarathonClient, id: string, to: string | undefined): Promise<FoundVersion> {
   const current = await readApp(marathon, id);
   const versions = await sortedVersions(marathon, id);
-  if (to !== undefined && versions.includes(to)) return to;
-  const earlier = versions.filter((version) => version < current.version);
-  let withChanges: string | undefined;
-  for (const version of to === undefined ? earlier : versions) {
-    const app = await marathon.version(id, version);
-    if (to === undefined) {
-      if (
-        compareApp(current, { ...app }).change !== 'none' ||
-        compareApp(app as AppInfo, { ...current }).change !== 'none'
-      )
-        return version;
-    } else if (to.length >= 4 && sourceOf(app).commit?.startsWith(to)) {
-      // A commit means its own files, rather than uncommitted changes on top of it.
-      if (!sourceOf(app).commit?.includes('-dirty') || to.includes('-dirty')) return version;
-      withChanges ??= version;
-    }
-  }
-  if (withChanges !== undefined) return withChanges;
-  if (to === undefined)
-    throw new DevclusterError(
-      'notFound',
-      'NO_EARLIER_VERSION',
-      `${id} has no other version before ${current.version}`,
-      {
-        hint: 'There is nothing to go back to.',
-      },
-    );
+  if (to === undefined) return previousVersion(marathon, current, versions);
+  const version = versions.includes(to) ? to : await versionOfCommit(marathon, id, versions, to);
+  if (version !== undefined) return { version, skipped: [] };
   throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
     hint: `See \`devcluster history ${id}\`.`,
     details: { versions },
   });
+}
+
+async function previousVersion(marathon: MarathonClient, current: AppInfo, versions: string[]): Promise<FoundVersion> {
+  const { id } = current;
+  const failureOf = await readFailures(marathon, id);
+  const skipped: FoundVersion['skipped'] = [];
+  for (const version of versions.filter((each) => each < current.version)) {
+    const app = await marathon.version(id, version);
+    const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo, { ...current })];
+    if (changes.every(({ change }) => change === 'none')) continue;
+    const failure = failureOf(app);
+    if (failure === undefined) return { version, skipped };
+    skipped.push({ version, failure });
+  }
+  const [message, hint] = skipped[0]
+    ? [
+        `All other versions of ${id} before ${current.version} have failed`,
+        `Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
+      ]
+    : [`${id} has no other version before ${current.version}`, 'There is nothing to go back to.'];
+  throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });
+}
+
+/** A commit means its own files, rather than uncommitted changes on top of it, and a version that worked if it has one. */
+async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], start: string) {
+  if (start.length < 4) return undefined;
+  const failureOf = await readFailures(marathon, id);
+  let best: { version: string; flaws: number } | undefined;
+  for (const version of versions) {
+    const app = await marathon.version(id, version);
+    const { commit = '' } = sourceOf(app);
+    if (!commit.startsWith(start) && !shortCommit(commit).startsWith(start)) continue;
+    const flaws = (commit.includes('-dirty') && !start.includes('-dirty') ? 2 : 0) + (failureOf(app) ? 1 : 0);
+    if (flaws === 0) return version;
+    if (!best || flaws < best.flaws) best = { version, flaws };
+  }
+  return best?.version;
+}
+
+/** Tells why a version is known to have failed. Without the embedded Marathon's record, none is. */
+async function readFailures(marathon: MarathonClient, id: string) {
+  const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
+  const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
+  return (app: AppJson | PodJson): string | undefined => {
+    // Scaling makes a version with the same configuration; a pod doesn't say which.
+    const configured =
+      ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
+      changes.findLast(({ version }) => version <= app.version)?.version;
+    const failure = changes.find((change) => change.version === configured && change.failure)?.failure;
+    return failure && describeEnd(failure);
+  };
 }
 
 async function sortedVersions(marathon: MarathonClient, id: string): Promise<string[]> {

@@ -9,13 +9,30 @@ import { sleep } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
+import { printHistory } from '../past-events.ts';
+import { sinceOption } from './logs.ts';
 
 const pauseMs = 500;
 
-/** `events`: prints Marathon's events from now on, one a line, and continues when its leader changes. */
+/** `events`: prints Marathon's events from now on, one a line, and continues when its leader changes. With `--since`, prints the history instead. */
 export async function run(context: Context<'events'>): Promise<void> {
+  const { app, type = [] } = context.options;
+  const since = sinceOption(context.options.since, Date.now());
+  if (since !== undefined && type.length > 0)
+    throw new DevclusterError(
+      'usage',
+      'USAGE',
+      "--type selects Marathon's live events, and doesn't work with --since",
+      {
+        hint: 'Filter the history by its field `type`: devcluster events --since 1h --json | grep \'"crash"\'',
+      },
+    );
   const destination = await openApps(context);
-  await whileItExists(context, destination.cluster, () => printEvents(context, destination));
+  await whileItExists(context, destination.cluster, () =>
+    since === undefined
+      ? printEvents(context, destination)
+      : printHistory(context, destination, { since, app: app === undefined ? undefined : appId(app) }),
+  );
 }
 
 /** The type that a name means; the command itself prints names without `_event`. @throws DevclusterError usage */

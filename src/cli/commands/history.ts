@@ -1,5 +1,6 @@
 import { type AppVersion, appHistory } from '../../apps/deployments/history.ts';
 import { shortCommit } from '../../apps/deployments/restore-plan.ts';
+import { terminalText } from '../../support/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -18,13 +19,14 @@ export async function run(context: Context<'history'>): Promise<void> {
 }
 
 function toText(versions: readonly AppVersion[], style: Style): string {
-  const rows = versions.map(({ version, current, commit, differences }) => [
+  const rows = versions.map(({ version, current, commit, differences, failure }) => [
     current ? style.green('*') : ' ',
     version,
     commit ? shortCommit(commit) : '–',
     summary(differences),
+    failure ? style.red(`failed: ${terminalText(failure, false).split('\n')[0]}`) : '',
   ]);
-  return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED'].map(style.bold), ...rows]);
+  return formatTable([['', 'VERSION', 'COMMIT', 'CHANGED', ''].map(style.bold), ...rows]);
 }
 
 function summary(differences: AppVersion['differences']): string {

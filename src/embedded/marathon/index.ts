@@ -11,6 +11,7 @@ import { createScope, type Scope } from '../../support/scope.ts';
 import { createLifecycle, type Lifecycle, type ServiceContext, StartError, type StartService } from '../service.ts';
 import { type Election, joinElection } from './election.ts';
 import { createEventBus, type EventBus } from './events.ts';
+import { activityRoutes } from './http/activity.ts';
 import { appRoutes } from './http/apps.ts';
 import type { ApiContext } from './http/context.ts';
 import { deploymentRoutes } from './http/deployments.ts';
@@ -175,6 +176,7 @@ function apiRoutes(server: Server): Route[] {
     ...deploymentRoutes(api),
     ...queueRoutes(api),
     ...podRoutes(api),
+    ...activityRoutes(api),
     ...systemRoutes({
       ...api,
       options,

@@ -10,6 +10,7 @@ import type { Network } from '../../support/network.ts';
 import { forkRandom } from '../../support/random.ts';
 import { createScope } from '../../support/scope.ts';
 import { inTurns } from '../../support/turns.ts';
+import { createRecorder, type Recorder } from './activity/recorder.ts';
 import { type Change, makeChange } from './core/changes.ts';
 import { describeFramework, disconnected } from './core/framework.ts';
 import { answered, takeEvent } from './core/inputs.ts';
@@ -56,6 +57,9 @@ export interface Scheduler {
   readonly marathon: Marathon;
   readonly store: StateStore;
   readonly driver: Driver;
+  readonly activity: Recorder;
+  /** Waits for the writes so far, but not for long if ZooKeeper can't store them. */
+  settleWrites(): Promise<void>;
   /** Applies `input` to the state, and handles the consequences. */
   readonly act: Loop['act'];
   /** Changes the tree, one change after the other. Resolves when the change is stored and its deployment has begun. */
@@ -84,10 +88,22 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   const prober = createProber(network);
   scope.defer(() => prober.close());
 
+  const activity = createRecorder({
+    ...opened.activity,
+    marathon: () => marathon,
+    address: `${options.hostname}:${options.httpPort}`,
+    master: () => driver.master,
+    clock: input.connectionClock,
+    network,
+    log,
+  });
+  scope.defer(activity.close);
+
   const hear = (event: SchedulerEvent) => {
     if (event.type === 'ERROR') return giveUp(event.error.message);
     if (event.type === 'OFFERS') metrics.count('mesos.offers.incoming.counter', event.offers.offers.length);
     if (event.type === 'UPDATE') countUpdate(metrics, event.update.status);
+    activity.onMesosEvent(event);
     loop.react((current) => takeEvent(current, event));
     if (event.type === 'SUBSCRIBED') input.onSubscribed();
   };
@@ -111,7 +127,10 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
   const effects: Effects = {
     store,
     log,
-    publish: input.events.publish,
+    publish(event) {
+      activity.onEvent(event);
+      input.events.publish(event);
+    },
     async call(call) {
       countCall(metrics, call);
       const outcome = await driver.send(call);
@@ -132,23 +151,27 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
     marathon,
     store,
     driver,
+    activity,
+    settleWrites: () => within(1000, store.flushed(), input.connectionClock),
     act: loop.act,
-    change: createChanges(marathon, loop, store),
+    change: createChanges(marathon, loop, store, activity),
     async close(lastWritesMs) {
       driver.close();
+      activity.close();
       await within(lastWritesMs, store.flushed(), clock);
       await scope.close();
     },
   };
 }
 
-function createChanges(marathon: Marathon, loop: Loop, store: StateStore): Scheduler['change'] {
+function createChanges(marathon: Marathon, loop: Loop, store: StateStore, activity: Recorder): Scheduler['change'] {
   /** Resolves when no change is in progress. */
   let last: Promise<unknown> = Promise.resolve();
   return async (change) => {
     const made = last.then(() => inTurns(makeChange(marathon, change)));
     last = made.catch(() => {});
     const result = await made;
+    if (result.ok) activity.onChange(result.value, change.isRollback === true);
     // The deployment waits for the store too, and must begin before the caller continues.
     loop.settle();
     if (result.ok) await store.flushed();

@@ -8,7 +8,7 @@ import type { Deployment } from './deploy.ts';
 
 /**
  * The deployment that restores an earlier version of an app. Warns if the app will run other files than that version's.
- * @param to a version or a commit; default: the previous version
+ * @param to a version or a commit; default: the last version that didn't fail
  * @throws DevclusterError notFound; deployment / SOURCE_DIFFERS if only the files differ, which Marathon can't restore
  */
 export async function planRollback(
@@ -17,7 +17,8 @@ export async function planRollback(
   id: string,
   to: string | undefined,
 ): Promise<Deployment> {
-  const version = await findVersion(marathon, id, to);
+  const { version, skipped } = await findVersion(marathon, id, to);
+  for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
   const [current, wanted] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
   const folder = await findSourceFolder(wanted, current);
   const plan = planRestore(current, wanted, folder, new Date());

@@ -178,6 +178,7 @@ describe("an app's history", () => {
   }));
   const marathon = {
     app: async () => versions[3],
+    activity: async () => undefined,
     pods: async () => [],
     versions: async () => versions.map(({ version }) => version),
     version: async (_: string, wanted: string) => versions.find(({ version }) => version === wanted),
@@ -206,6 +207,7 @@ describe("an app's history", () => {
     }));
     const marathon = {
       pods: async () => [{ id: '/p', spec: pods[0] }],
+      activity: async () => undefined,
       podVersions: async () => ['v2', 'v1'],
       podVersion: async (_: string, wanted: string) => pods.find(({ version }) => version === wanted),
     } as unknown as MarathonClient;
@@ -216,14 +218,14 @@ describe("an app's history", () => {
   });
 
   it('is gone back in by version, by commit, or to the one before', async () => {
-    expect(await findVersion(marathon, '/a', undefined)).toBe(versions[2]?.version);
-    expect(await findVersion(marathon, '/a', versions[0]!.version)).toBe(versions[0]?.version);
-    expect(await findVersion(marathon, '/a', 'c0ffee2')).toBe(versions[1]?.version);
+    expect((await findVersion(marathon, '/a', undefined)).version).toBe(versions[2]?.version);
+    expect((await findVersion(marathon, '/a', versions[0]!.version)).version).toBe(versions[0]?.version);
+    expect((await findVersion(marathon, '/a', 'c0ffee2')).version).toBe(versions[1]?.version);
     await expect(findVersion(marathon, '/a', 'dead')).rejects.toMatchObject({ kind: 'notFound' });
   });
 
   it('is gone back in from the current version, also when a later one was cancelled', async () => {
     const cancelled = { ...marathon, app: async () => versions[1] } as unknown as MarathonClient;
-    expect(await findVersion(cancelled, '/a', undefined)).toBe(versions[0]?.version);
+    expect((await findVersion(cancelled, '/a', undefined)).version).toBe(versions[0]?.version);
   });
 });

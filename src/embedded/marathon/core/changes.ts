@@ -22,6 +22,8 @@ export interface Change {
   readonly apply: (root: Group, now: Timestamp) => Result<Group> | InParts<Result<Group>>;
   /** Cancels running deployments that lock the same apps. */
   readonly force?: boolean;
+  /** Whether it restores earlier definitions, for the record of what happened. */
+  readonly isRollback?: boolean;
   /** Instances to end when scaling, by app. */
   readonly sentenced?: Readonly<Record<PathId, readonly string[]>>;
 }

@@ -29,6 +29,7 @@ async function cancel(context: ApiContext, request: HttpRequest): Promise<HttpAn
   const reverting = await deploy(scheduler, {
     id: '/',
     force: true,
+    isRollback: true,
     apply: (root, now) => good(revertedTree(deployment.plan, root, now)),
   });
   return deploymentAnswer(reverting);

@@ -17,6 +17,7 @@ import type { RunSpec } from '../model/run-spec.ts';
  *   deployments/<id>                running deployments: the versions of the trees they lead from and to
  *   instances/<b>/<instance id>     instances
  *   failures/<b>/<id>               the last failure of an app's task
+ *   activity/<id>                   what happened to an app, see activity/store.ts
  *
  * Only `writer` names the build: in each document it would take more space than many of them.
  */

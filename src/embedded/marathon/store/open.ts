@@ -1,9 +1,10 @@
 import type { ZooKeeperClient } from '../../../protocols/zookeeper/client.ts';
 import type { Acl } from '../../../protocols/zookeeper/records.ts';
 import { createStateReader, createWriterClient, takeOver } from '../../../protocols/zookeeper/state/access.ts';
-import { createStateWriter } from '../../../protocols/zookeeper/state/writer.ts';
+import { createStateWriter, type StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
 import { describeBuild, thisBuild } from '../../../support/build.ts';
 import type { Logger } from '../../../support/logger.ts';
+import { loadActivity, noActivity, type StoredActivity } from '../activity/store.ts';
 import type { MarathonOptions } from '../options.ts';
 import { carryOut } from './backup.ts';
 import { emptyState, type LoadedState, loadState, stateFolders } from './state.ts';
@@ -26,6 +27,8 @@ export interface OpenStore {
   readonly store: StateStore;
   /** The state that the last leader left. */
   readonly loaded: LoadedState;
+  /** For the record of what happened, which has documents of its own. */
+  readonly activity: { stored: StoredActivity; writer: Pick<StateWriter, 'put' | 'remove'> };
   close(): void;
 }
 
@@ -40,7 +43,10 @@ export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
   for (;;) {
     const takeover = await takeOver(client, { base, folders: stateFolders, writerId, acl });
     const now = new Date(input.now()).toISOString();
-    const loaded = takeover.isNew ? emptyState(now) : await loadState(reader, now, onDamage);
+    const [loaded, stored] = takeover.isNew
+      ? [emptyState(now), noActivity()]
+      : await Promise.all([loadState(reader, now, onDamage), loadActivity(reader)]);
+    for (const path of stored.paths) loaded.existing.add(path);
     const writer = createStateWriter({
       client: createWriterClient(client, acl),
       base,
@@ -54,7 +60,7 @@ export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
     });
     if (!loaded.runtime) {
       const store = createStateStore({ writer, reader, loaded, maxVersions: options.zkMaxVersions });
-      return { store, loaded, close: () => writer.close() };
+      return { store, loaded, activity: { stored, writer }, close: () => writer.close() };
     }
     await carryOut(loaded.runtime, reader, writer, log);
   }

@@ -1,0 +1,36 @@
+import {
+  type Activity,
+  type ActivityContent,
+  type ActivityQuery,
+  byTime,
+  exitCodeOf,
+  matchesQuery,
+} from '../../protocols/marathon/activity.ts';
+import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+
+export const partialNotice =
+  "This history is partial: this Marathon only knows each app's last change, scaling and failure.";
+
+/** What Marathon's own API knows. @param apps with their last failures */
+export function partialActivity(apps: readonly AppInfo[], query: ActivityQuery): Activity {
+  const entries = apps
+    .flatMap(knownOf)
+    .map(([at, content]) => ({ id: Date.parse(at), revision: Date.parse(at), at, ...content }));
+  return { entries: entries.filter((entry) => matchesQuery(entry, query)).sort(byTime), partial: true };
+}
+
+function knownOf({ id: app, versionInfo, instances, labels, lastTaskFailure }: AppInfo): [string, ActivityContent][] {
+  if (!versionInfo) return [];
+  const { lastConfigChangeAt: version, lastScalingAt } = versionInfo;
+  const commit = labels?.[sourceLabels.commit];
+  const known: [string, ActivityContent][] = [
+    [version, { type: 'deployment', app, version, ...(commit && { commit }) }],
+  ];
+  if (lastScalingAt > version) known.push([lastScalingAt, { type: 'scaling', app, version, instances }]);
+  if (!lastTaskFailure) return known;
+  const { timestamp, message, state, taskId, host, slaveId, version: ran } = lastTaskFailure;
+  const task = { taskId, node: host, ...(slaveId && { agentId: slaveId }), version: ran >= version ? version : ran };
+  const end = { message: message || state, ...exitCodeOf(message), count: 1, firstAt: timestamp, upMs: 0 };
+  return [...known, [timestamp, { type: 'crash', app, ...task, ...end }]];
+}

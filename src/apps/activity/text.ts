@@ -1,0 +1,67 @@
+import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
+import { shortCommit } from '../deployments/restore-plan.ts';
+import { describeEnd } from '../troubles/cause.ts';
+
+export interface ActivityText {
+  /** An app, a node or a service. */
+  subject: string;
+  text: string;
+  tone: 'good' | 'bad' | 'plain';
+}
+
+export interface ActivityNames {
+  /** The node of a service, by its `host:port` in the cluster. */
+  nodeAt(address: string): string | undefined;
+  time(at: string): string;
+}
+
+export function describeActivity(entry: ActivityEntry, names: ActivityNames): ActivityText {
+  const often = 'count' in entry && entry.count > 1 ? ` (${entry.count} times since ${names.time(entry.firstAt)})` : '';
+  switch (entry.type) {
+    case 'crash':
+      return { subject: entry.app, text: `${describeCrash(entry)}${often}`, tone: 'bad' };
+    case 'unhealthy': {
+      const again = entry.recoveredAt ? `; healthy again at ${names.time(entry.recoveredAt)}` : '';
+      const text = `failed its health check${entry.message && `: ${entry.message}`}${often}${again}`;
+      return { subject: entry.app, text, tone: again ? 'plain' : 'bad' };
+    }
+    case 'node-lost':
+      return { subject: entry.node, text: 'became unreachable', tone: 'bad' };
+    case 'node-back':
+      return { subject: entry.node, text: 'is back', tone: 'good' };
+    case 'leader':
+      return {
+        subject: entry.component,
+        text: `leads on ${names.nodeAt(entry.address) ?? entry.address}`,
+        tone: 'plain',
+      };
+    default:
+      return describeChange(entry);
+  }
+}
+
+export function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'>): string {
+  return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;
+}
+
+function describeChange({ type, app, instances, commit, state, failure }: ChangeActivity): ActivityText {
+  const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`;
+  const source = commit ? ` of commit ${shortCommit(commit)}` : '';
+  const what =
+    {
+      deployment: `deployment${source}`,
+      rollback: `rollback${source.replace('of', 'to')}`,
+      scaling: `scaling to ${count}`,
+    }[type as string] ?? type;
+  if (failure) return { subject: app, text: `${what} failed: ${describeEnd(failure)}`, tone: 'bad' };
+  const end = state && { running: ': in progress', succeeded: ': done', cancelled: ': cancelled' }[state];
+  return { subject: app, text: `${what}${end ?? ''}`, tone: state === 'succeeded' ? 'good' : 'plain' };
+}
+
+/** `40 s`, `5 min`, `3 h`, `2 days`. */
+export function describeAge(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
+  return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} days`;
+}

@@ -1,0 +1,134 @@
+import {
+  type ActivityEntry,
+  type ChangeActivity,
+  exitCodeOf,
+} from '../../../protocols/marathon/activity.ts';
+import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
+import { redact } from '../../../support/redact.ts';
+import { healthOf } from '../core/health.ts';
+import { definitionOf } from '../core/specs.ts';
+import type { Marathon } from '../core/state.ts';
+import type { EventContent } from '../events.ts';
+import { affectedApps, type DeploymentPlan } from '../model/deployment-plan.ts';
+import { parseTaskId } from '../model/ids.ts';
+import { type Instance, launchOf } from '../model/instance.ts';
+import type { RunSpec } from '../model/run-spec.ts';
+import { isUpgrade } from '../model/versions.ts';
+import { failureOf, upMsOf } from './failure.ts';
+import { type ActivityLog, add, addRepeat, entriesOf, timeOf, touch } from './log.ts';
+
+/** Turns what happens to apps and pods into entries. */
+
+type EventOf<T> = Extract<EventContent, { eventType: T }>;
+
+const mostMessageLength = 300;
+
+/** Call it when a change is accepted, before its deployment changes any instance. */
+export function recordChange(log: ActivityLog, marathon: Marathon, plan: DeploymentPlan, isRollback: boolean): void {
+  const affected = new Set(affectedApps(plan));
+  for (const { before, after } of plan.differences) {
+    const spec = after ?? before;
+    if (!spec || !affected.has(spec.id)) continue;
+    if (before) recordFailure(log, marathon, before, true);
+    const type = typeOfChange(before, after, isRollback);
+    add(log, { ...changeTo(spec), type, deployment: plan.id, state: 'running' });
+  }
+}
+
+function typeOfChange(before: RunSpec | undefined, after: RunSpec | undefined, isRollback: boolean) {
+  if (!after) return 'removal';
+  if (isRollback) return 'rollback';
+  if (!before || isUpgrade(before, after)) return 'deployment';
+  return before.instances === after.instances ? 'restart' : 'scaling';
+}
+
+function changeTo({ id, versionInfo, instances, labels }: RunSpec): ChangeActivity {
+  const commit = labels[sourceLabels.commit]?.slice(0, 100);
+  return { type: 'deployment', app: id, version: versionInfo.lastConfigChangeAt, instances, ...(commit && { commit }) };
+}
+
+/** Notes in the entry of a version's deployment whether it has failed. */
+export function recordFailure(log: ActivityLog, marathon: Marathon, spec: RunSpec, isReplaced: boolean): void {
+  // Without instances there is nothing new to judge by.
+  if (spec.instances === 0) return;
+  const version = spec.versionInfo.lastConfigChangeAt;
+  const entries = entriesOf(log, spec.id);
+  const changes = entries.filter(isChange).filter((entry) => entry.version === version);
+  const [first] = changes;
+  const hasSucceeded = changes.some(({ state, instances }) => state === 'succeeded' && instances !== 0);
+  const failure = failureOf(marathon, spec, entries, isReplaced && !hasSucceeded ? first : undefined);
+  if (failure === first?.failure) return;
+  // The deployment may be older than the record.
+  const entry = first ?? add(log, changeTo(spec), version);
+  if (failure === undefined) delete entry.failure;
+  else entry.failure = failure;
+  touch(log, entry);
+}
+
+function isChange(entry: ActivityEntry): entry is ActivityEntry & ChangeActivity {
+  return 'app' in entry && !('count' in entry);
+}
+
+export function recordDeploymentEnd(log: ActivityLog, event: EventOf<'deployment_success' | 'deployment_failed'>) {
+  for (const { app, pod } of event.plan.steps.flatMap(({ actions }) => actions))
+    for (const entry of entriesOf(log, app ?? pod ?? '').filter(isChange)) {
+      if (entry.deployment !== event.id || entry.state !== 'running') continue;
+      entry.state = event.eventType === 'deployment_success' ? 'succeeded' : 'cancelled';
+      touch(log, entry);
+    }
+}
+
+/** Call it before the status changes its instance. @returns whether the task has crashed */
+export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventOf<'status_update_event'>): boolean {
+  const { taskStatus: state, taskId } = event;
+  if (!['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state)) return false;
+  const instance = marathon.instances.get(parseTaskId(taskId)?.instanceId ?? '');
+  const spec = instance && definitionOf(marathon, instance);
+  if (!spec || instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
+  const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
+  // Containers of a pod may finish while others run.
+  if (isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers) return false;
+  const message = isKilled ? 'killed after failed health checks' : event.message || state;
+  const task = { ...taskOf(instance, spec, message), taskId };
+  addRepeat(log, {
+    type: 'crash',
+    ...task,
+    ...exitCodeOf(message),
+    upMs: upMsOf(marathon, spec, instance),
+  });
+  return true;
+}
+
+export function recordHealth(log: ActivityLog, marathon: Marathon, event: EventOf<'instance_health_changed_event'>) {
+  const instance = marathon.instances.get(event.instanceId);
+  const spec = instance && definitionOf(marathon, instance);
+  // Tasks that are being stopped fail their checks on purpose.
+  if (!spec || instance.goal !== 'Running' || marathon.kills.has(instance.id)) return;
+  if (event.healthy === false) {
+    const cause = healthOf(marathon, instance.id).find(({ alive }) => !alive)?.lastFailureCause ?? '';
+    addRepeat(log, { type: 'unhealthy', ...taskOf(instance, spec, cause) });
+  } else if (event.healthy && instance.healthy === false) {
+    const entry = entriesOf(log, spec.id).findLast((each) => each.type === 'unhealthy');
+    if (entry?.type !== 'unhealthy' || entry.taskId !== launchOf(instance)) return;
+    entry.recoveredAt = timeOf(log);
+    touch(log, entry);
+  }
+}
+
+function taskOf(instance: Instance, spec: RunSpec, message: string) {
+  const { placement } = instance;
+  // Messages may quote a URI or a command.
+  const [, safe] = /^(Command|Container) exited with status \d+$/.test(message) ? [] : redact([spec.env, message], []);
+  return {
+    app: spec.id,
+    version: spec.versionInfo.lastConfigChangeAt,
+    message: String(safe?.content ?? message).slice(0, mostMessageLength),
+    taskId: launchOf(instance) ?? instance.id,
+    ...(placement && { agentId: placement.agentId, node: nodeNameOf(placement.attributes, placement.host) }),
+  };
+}
+
+/** devcluster gives each agent the attribute `node`. */
+export function nodeNameOf(attributes: NonNullable<Instance['placement']>['attributes'], host: string): string {
+  return attributes.find(({ name }) => name === 'node')?.text?.value ?? host;
+}

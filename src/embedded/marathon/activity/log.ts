@@ -1,0 +1,121 @@
+import {
+  type ActivityContent,
+  type ActivityEntry,
+  appOfEntry,
+  type CrashActivity,
+  type HealthActivity,
+} from '../../../protocols/marathon/activity.ts';
+import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
+import type { PathId } from '../../../protocols/marathon/types.ts';
+
+/** The entries of the record, and their limits. */
+export interface ActivityLog {
+  /** By app, oldest first; those of the cluster are at `/`. */
+  readonly entries: Map<PathId, ActivityEntry[]>;
+  /** Milliseconds since 1970. */
+  readonly now: () => number;
+  /** Called with each app whose entries have changed. */
+  readonly onChange: (app: PathId) => void;
+  size: number;
+  revision: number;
+}
+
+export const activityLimits = {
+  /** For the changes of an app, and separately for what happened to its tasks. */
+  perApp: 50,
+  removedApps: 100,
+  total: 2000,
+};
+
+/** Longer than Marathon's longest launch delay by default, so that a crash loop stays one entry. */
+const foldWithinMs = 15 * 60_000;
+
+export function createLog(stored: readonly ActivityEntry[], given: Pick<ActivityLog, 'now' | 'onChange'>): ActivityLog {
+  const log: ActivityLog = { ...given, entries: new Map(), size: stored.length, revision: 0 };
+  for (const entry of stored) {
+    log.entries.set(appOfEntry(entry), [...entriesOf(log, appOfEntry(entry)), entry]);
+    log.revision = Math.max(log.revision, entry.revision);
+  }
+  return log;
+}
+
+export function entriesOf(log: ActivityLog, app: PathId): readonly ActivityEntry[] {
+  return log.entries.get(app) ?? [];
+}
+
+export function add<T extends ActivityContent>(log: ActivityLog, content: T, at = timeOf(log)): T & ActivityEntry {
+  const app = appOfEntry(content);
+  const revision = nextRevision(log);
+  const entry = { id: revision, revision, at, ...content } as T & ActivityEntry;
+  const all = [...entriesOf(log, app), entry];
+  const alike = all.filter((each) => 'count' in each === 'count' in entry);
+  put(log, app, alike.length > activityLimits.perApp ? all.filter((each) => each !== alike[0]) : all);
+  if (content.type === 'removal' || log.size > activityLimits.total) evict(log);
+  return entry;
+}
+
+/** Adds something that happened to a task, or counts it in the entry of the same thing. */
+export function addRepeat(log: ActivityLog, content: Once<CrashActivity> | Once<HealthActivity>): void {
+  const at = timeOf(log);
+  const same = entriesOf(log, content.app)
+    .filter((each) => 'count' in each)
+    .findLast(
+      (each) =>
+        each.type === content.type &&
+        each.version === content.version &&
+        withoutIds(each.message) === withoutIds(content.message) &&
+        log.now() - Date.parse(each.at) < foldWithinMs,
+    );
+  if (!same) return void add(log, { ...content, count: 1, firstAt: at }, at);
+  const { id, count, firstAt } = same;
+  const entry: ActivityEntry = { id, revision: nextRevision(log), at, ...content, count: count + 1, firstAt };
+  if (entry.type === 'crash' && same.type === 'crash') entry.upMs = Math.max(entry.upMs, same.upMs);
+  put(log, content.app, [...entriesOf(log, content.app).filter((each) => each !== same), entry]);
+}
+
+type Once<T> = Omit<T, 'count' | 'firstAt'>;
+
+/** Call it after changing an entry. */
+export function touch(log: ActivityLog, entry: ActivityEntry): void {
+  entry.revision = nextRevision(log);
+  log.onChange(appOfEntry(entry));
+}
+
+export function clear(log: ActivityLog, group: PathId): void {
+  for (const app of [...log.entries.keys()]) if (isWithin(app, group)) put(log, app, []);
+}
+
+/** Removed apps go first, then the oldest entries of the apps that have the most. */
+function evict(log: ActivityLog): void {
+  const lastOf = (entries: ActivityEntry[]) => entries.at(-1)!;
+  const removed = [...log.entries].filter(([, entries]) => lastOf(entries).type === 'removal');
+  removed.sort(([, a], [, b]) => lastOf(b).id - lastOf(a).id);
+  while (removed.length > activityLimits.removedApps || (removed.length > 1 && log.size > activityLimits.total))
+    put(log, removed.pop()![0], []);
+  while (log.size > activityLimits.total) {
+    const [app, entries] = [...log.entries].reduce((a, b) => (b[1].length > a[1].length ? b : a));
+    put(log, app, entries.slice(1));
+  }
+}
+
+function put(log: ActivityLog, app: PathId, entries: ActivityEntry[]): void {
+  log.size += entries.length - entriesOf(log, app).length;
+  if (entries.length > 0) log.entries.set(app, entries);
+  else log.entries.delete(app);
+  log.onChange(app);
+}
+
+/** It follows the time, so that it also grows after a leader whose last entries were cleared or not stored. */
+function nextRevision(log: ActivityLog): number {
+  log.revision = Math.max(log.revision + 1, Math.floor(log.now()));
+  return log.revision;
+}
+
+export function timeOf(log: ActivityLog): string {
+  return new Date(log.now()).toISOString();
+}
+
+/** Messages may name a container, which has a new id at each start. */
+function withoutIds(message: string): string {
+  return message.replace(/[0-9a-f][0-9a-f-]{11,}/g, '');
+}

@@ -1,0 +1,213 @@
+import {
+  type ActivityEntry,
+  type ActivityQuery,
+  byTime,
+  lastLinePath,
+  matchesQuery,
+} from '../../../protocols/marathon/activity.ts';
+import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
+import type { PathId } from '../../../protocols/marathon/types.ts';
+import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
+import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
+import type { Cancel, Clock } from '../../../support/clock.ts';
+import { coalesce } from '../../../support/coalesce.ts';
+import { messageOf } from '../../../support/errors.ts';
+import { httpCall } from '../../../support/http-client.ts';
+import type { Logger } from '../../../support/logger.ts';
+import type { Network } from '../../../support/network.ts';
+import type { Marathon } from '../core/state.ts';
+import type { EventContent } from '../events.ts';
+import type { DeploymentPlan } from '../model/deployment-plan.ts';
+import { nodeNameOf, recordChange, recordDeploymentEnd, recordFailure, recordHealth, recordStatus } from './apps.ts';
+import { type ActivityLog, add, clear, createLog, entriesOf, touch } from './log.ts';
+import { type AgentList, type KnownNodes, nextLookMs, recordAgents, recordLost, recordPresent } from './nodes.ts';
+import { type StoredActivity, saveActivity } from './store.ts';
+
+/** Keeps the record of what happened while this Marathon leads. It only observes: scheduling never waits for it. */
+export interface Recorder {
+  onChange(plan: DeploymentPlan, isRollback: boolean): void;
+  onEvent(event: EventContent): void;
+  onMesosEvent(event: SchedulerEvent): void;
+  /** Brings the record up to date, and hands it to the writer. */
+  update(query: ActivityQuery): Promise<void>;
+  read(query: ActivityQuery): ActivityEntry[];
+  clear(group: PathId): void;
+  /** Hands what is unsaved to the writer, and stops. */
+  close(): void;
+}
+
+interface RecorderOptions {
+  stored: StoredActivity;
+  writer: Pick<StateWriter, 'put' | 'remove'>;
+  marathon: () => Marathon;
+  /** `host:port` of this Marathon, and of the master that it is subscribed with. */
+  address: string;
+  master: () => string | undefined;
+  /** The real time, which tests don't advance. */
+  clock: Clock;
+  network: Network;
+  log: Logger;
+}
+
+interface State extends RecorderOptions {
+  readonly activity: ActivityLog;
+  readonly nodes: KnownNodes;
+  readonly unsaved: Set<PathId>;
+  /** Apps with a crash whose last line wasn't requested yet. */
+  readonly crashed: Set<PathId>;
+  readonly timers: { save?: Cancel | undefined; look?: Cancel | undefined };
+  readonly closed: AbortController;
+  readonly save: () => Promise<void>;
+  readonly look: () => Promise<void>;
+  /** Monotonic milliseconds. */
+  subscribedAt: number;
+}
+
+/** Entries are saved together, so that a crash loop or a large deployment causes few writes. */
+const saveAfterMs = 500;
+/** The time that agents get to register with a master before its list counts as complete. */
+const registerMs = 5000;
+const requestTimeoutMs = 1000;
+
+export function createRecorder(options: RecorderOptions): Recorder {
+  const { stored, clock, log, marathon } = options;
+  // A fault here must not affect scheduling.
+  const report = (error: unknown) => log.warn('recording activity failed', { error: messageOf(error) });
+  const guarded =
+    <A extends unknown[]>(record: (...args: A) => void) =>
+    (...args: A) => {
+      try {
+        record(...args);
+      } catch (error) {
+        report(error);
+      }
+    };
+  const state: State = {
+    ...options,
+    activity: createLog(stored.entries.splice(0), { now: clock.now, onChange: (app) => saveSoon(state, app) }),
+    nodes: stored.nodes,
+    unsaved: new Set(),
+    crashed: new Set(),
+    timers: {},
+    closed: new AbortController(),
+    save: coalesce(() => addLinesAndSave(state).catch(report)),
+    look: coalesce(() => lookAtAgents(state).catch(report)),
+    subscribedAt: Number.POSITIVE_INFINITY,
+  };
+  const { activity } = state;
+  recordLeader(activity, 'marathon', options.address);
+  return {
+    onChange: guarded((plan, isRollback) => recordChange(activity, marathon(), plan, isRollback)),
+    onEvent: guarded((event) => takeEvent(state, event)),
+    onMesosEvent: guarded((event) => takeMesosEvent(state, event)),
+    async update({ app = '/', type }) {
+      for (const spec of marathon().specs.values())
+        if (isWithin(spec.id, app)) recordFailure(activity, marathon(), spec, false);
+      if (app === '/' && type === undefined) await state.look();
+      await state.save();
+    },
+    read: (query) =>
+      [...activity.entries.values()].flatMap((all) => all.filter((entry) => matchesQuery(entry, query))).sort(byTime),
+    clear: (group) => clear(activity, group),
+    close() {
+      guarded(write)(state);
+      state.closed.abort();
+      for (const cancel of Object.values(state.timers)) cancel?.();
+    },
+  };
+}
+
+function takeEvent({ activity, marathon, crashed }: State, event: EventContent): void {
+  if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event)) crashed.add(event.appId);
+  else if (event.eventType === 'instance_health_changed_event') recordHealth(activity, marathon(), event);
+  else if (event.eventType === 'deployment_success' || event.eventType === 'deployment_failed')
+    recordDeploymentEnd(activity, event);
+}
+
+function takeMesosEvent(state: State, event: SchedulerEvent): void {
+  const { activity, nodes } = state;
+  if (event.type === 'SUBSCRIBED') {
+    const master = state.master();
+    if (master !== undefined) recordLeader(activity, 'mesos-master', master);
+    state.subscribedAt = state.clock.monotonic();
+    lookAfter(state, registerMs);
+  } else if (event.type === 'FAILURE' && !event.failure.executor_id) {
+    recordLost(activity, nodes, (id) => id === event.failure.agent_id?.value);
+    lookAfter(state, nextLookMs(nodes, activity.now()) ?? registerMs);
+  } else if (event.type === 'OFFERS')
+    for (const { agent_id, attributes = [], hostname, url } of event.offers.offers) {
+      const node = { agentId: agent_id.value, address: `${url?.address.ip ?? hostname}:${url?.address.port}` };
+      if (url && recordPresent(activity, nodes, nodeNameOf(attributes, hostname), node)) saveSoon(state, '/');
+    }
+}
+
+function recordLeader(activity: ActivityLog, component: 'marathon' | 'mesos-master', address: string): void {
+  const last = entriesOf(activity, '/').findLast((entry) => entry.type === 'leader' && entry.component === component);
+  if (last?.type !== 'leader' || last.address !== address) add(activity, { type: 'leader', component, address });
+}
+
+function lookAfter(state: State, ms: number | undefined): void {
+  state.timers.look?.();
+  if (ms !== undefined && !state.closed.signal.aborted) state.timers.look = state.clock.after(ms, state.look);
+}
+
+async function lookAtAgents(state: State): Promise<void> {
+  const { activity, nodes, clock, subscribedAt } = state;
+  const master = state.master();
+  if (master === undefined) return;
+  const earlyMs = subscribedAt + registerMs - clock.monotonic();
+  const { revision } = activity;
+  const list = await getJson<AgentList>(state, `http://${master}/slaves`);
+  // A list from before the loss of a node would bring that back.
+  const isStale = entriesOf(activity, '/').some((entry) => entry.revision > revision);
+  if (list && !isStale && recordAgents(activity, nodes, list, earlyMs <= 0)) saveSoon(state, '/');
+  lookAfter(state, earlyMs > 0 ? Math.min(earlyMs, registerMs) : nextLookMs(nodes, activity.now()));
+}
+
+function saveSoon(state: State, app: PathId): void {
+  state.unsaved.add(app);
+  if (!state.closed.signal.aborted) state.timers.save ??= state.clock.after(saveAfterMs, state.save);
+}
+
+/** Only agents know the values of secrets, so they choose the line and remove them. */
+async function addLinesAndSave(state: State): Promise<void> {
+  const { activity, nodes, crashed, timers } = state;
+  const crashes = [...crashed].flatMap((app) => entriesOf(activity, app).filter((entry) => entry.type === 'crash'));
+  crashed.clear();
+  const recent = crashes.filter(({ line, at }) => line === undefined && activity.now() - Date.parse(at) < 60_000);
+  await Promise.all(
+    recent.map(async (entry) => {
+      const agent = [...nodes.values()].find(({ agentId }) => agentId === entry.agentId);
+      const query = `task=${encodeURIComponent(entry.taskId)}`;
+      const answer =
+        agent && (await getJson<{ line?: string }>(state, `http://${agent.address}${lastLinePath}?${query}`));
+      // The entry is replaced if another task has crashed meanwhile.
+      const current = entriesOf(activity, entry.app).find(({ id }) => id === entry.id);
+      if (typeof answer?.line !== 'string' || current?.type !== 'crash') return;
+      current.line = answer.line;
+      touch(activity, current);
+    }),
+  );
+  timers.save?.();
+  timers.save = undefined;
+  write(state);
+  for (const app of crashed) saveSoon(state, app);
+}
+
+function write({ unsaved, writer, activity, nodes, closed }: State): void {
+  for (const app of unsaved) {
+    unsaved.delete(app);
+    if (!closed.signal.aborted) saveActivity(writer, app, entriesOf(activity, app), nodes);
+  }
+}
+
+/** Undefined if there is no such answer in time; an upstream agent doesn't know the request for a line. */
+async function getJson<T>({ network, clock, closed }: State, url: string): Promise<T | undefined> {
+  try {
+    const timeoutMs = requestTimeoutMs + clock.patience();
+    const reply = await httpCall(url, { agent: network.httpAgent, timeoutMs, signal: closed.signal });
+    return reply.status === 200 ? (JSON.parse(reply.body.toString('utf8')) as T) : undefined;
+  } catch {
+    return undefined;
+  }
+}

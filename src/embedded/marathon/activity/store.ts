@@ -1,0 +1,66 @@
+import type { ActivityEntry } from '../../../protocols/marathon/activity.ts';
+import { isObject } from '../../../protocols/marathon/definition/json-check.ts';
+import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import type { PathId } from '../../../protocols/marathon/types.ts';
+import type { StateReader } from '../../../protocols/zookeeper/state/access.ts';
+import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
+import { readDocument } from '../store/tree.ts';
+import type { KnownNode, KnownNodes } from './nodes.ts';
+
+/** The record has a folder of its own beside Marathon's other documents. Earlier releases and backups ignore it. */
+const folder = 'activity';
+
+interface Document {
+  entries: readonly ActivityEntry[];
+  /** Only in the cluster's document. */
+  nodes?: [string, KnownNode][];
+}
+
+export interface StoredActivity {
+  entries: ActivityEntry[];
+  nodes: KnownNodes;
+  /** The paths that exist, for the writer. */
+  paths: string[];
+}
+
+export const noActivity = (): StoredActivity => ({ entries: [], nodes: new Map(), paths: [] });
+
+/** Invalid documents are skipped, and overwritten later. */
+export async function loadActivity(reader: StateReader): Promise<StoredActivity> {
+  const [exists, names] = await Promise.all([reader.data(folder), reader.children(folder)]);
+  if (!exists) return noActivity();
+  const paths = names.map((name) => `${folder}/${name}`);
+  const documents = await Promise.all(paths.map((path) => readDocument(reader, path, isDocument)));
+  return {
+    entries: documents.flatMap((document) => document?.entries ?? []),
+    nodes: new Map(documents.flatMap((document) => document?.nodes ?? [])),
+    paths: [folder, ...paths],
+  };
+}
+
+/** @throws DocumentTooLarge */
+export function saveActivity(
+  writer: Pick<StateWriter, 'put' | 'remove'>,
+  app: PathId,
+  entries: readonly ActivityEntry[],
+  nodes: KnownNodes,
+): void {
+  // No app's name begins with an underscore.
+  if (app === '/') writer.put(`${folder}/_cluster`, { entries, nodes: [...nodes] } satisfies Document);
+  else if (entries.length > 0) writer.put(`${folder}/${safePath(app)}`, { entries } satisfies Document);
+  else writer.remove(`${folder}/${safePath(app)}`);
+}
+
+function isDocument(json: unknown): json is Document {
+  if (!isObject(json)) return false;
+  const { entries, nodes = [] } = json;
+  const isNode = (node: unknown) => Array.isArray(node) && typeof node[0] === 'string' && isObject(node[1]);
+  return Array.isArray(entries) && entries.every(isEntry) && Array.isArray(nodes) && nodes.every(isNode);
+}
+
+function isEntry(json: unknown): boolean {
+  if (!isObject(json)) return false;
+  const { type, id, revision, at, app = '/', count, message } = json;
+  const hasTexts = [type, at, app, ...(count === undefined ? [] : [message])].every((each) => typeof each === 'string');
+  return hasTexts && Number.isSafeInteger(id) && Number.isSafeInteger(revision) && /^\/[a-z0-9./-]*$/.test(String(app));
+}

@@ -1,0 +1,44 @@
+import { type Activity, activityPath } from '../../../protocols/marathon/activity.ts';
+import { canonical } from '../../../protocols/marathon/definition/path-id.ts';
+import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
+import { type ApiContext, routes } from './context.ts';
+
+/** The record of what happened. The original has none, so it is outside of `/v2`. */
+export function activityRoutes(context: ApiContext): Route[] {
+  const path = new RegExp(`^${activityPath}$`);
+  return routes(context, [
+    ['GET', path, read],
+    ['DELETE', path, clear],
+  ]);
+}
+
+/** Entries are stored before they are shown, so that the next leader has them too. */
+async function read(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+  const { activity, settleWrites } = context.scheduler();
+  const [since, after] = [numberOf(request, 'since'), numberOf(request, 'after')];
+  const query = { app: appOf(request), since, after, type: request.query.get('type') ?? undefined };
+  await activity.update(query);
+  const body: Activity = { entries: activity.read(query), partial: false };
+  await settleWrites();
+  return { status: 200, body };
+}
+
+/** Answers with the entries that it has removed. */
+async function clear(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
+  const { activity } = context.scheduler();
+  const app = appOf(request);
+  await activity.update({ app, type: 'crash' });
+  const body: Activity = { entries: activity.read({ app }), partial: false };
+  activity.clear(app);
+  return { status: 200, body };
+}
+
+function appOf({ query }: HttpRequest): string {
+  return canonical(query.get('app') || '/');
+}
+
+function numberOf({ query }: HttpRequest, name: string): number {
+  const value = Number(query.get(name) ?? 0);
+  if (Number.isNaN(value)) throw new HttpError(400, { message: `'${name}' must be a number` });
+  return value;
+}

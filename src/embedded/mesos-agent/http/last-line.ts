@@ -1,0 +1,52 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readRegular } from '../../../support/files.ts';
+import { informativeLine } from '../../../support/informative-line.ts';
+import { redact } from '../../../support/redact.ts';
+import { terminalText } from '../../../support/terminal-text.ts';
+import type { Agent } from '../agent.ts';
+import { endedExecutorsOf, executorsOf } from '../records.ts';
+import type { Files } from './files.ts';
+
+const tailBytes = 8192;
+const consideredLines = 20;
+const mostLength = 200;
+
+/** The most informative of a task's last lines on stderr or else on stdout, without secrets. */
+export async function lastLineOf({ journal, flags }: Agent, files: Files, taskId: string): Promise<string | undefined> {
+  for (const executor of [...executorsOf(journal.records), ...endedExecutorsOf(journal.records)]) {
+    const task = [...executor.tasks.values(), ...executor.completedTasks].find(
+      ({ info }) => info.task_id.value === taskId,
+    );
+    if (!task) continue;
+    const folder = executor.kind === 'command' ? executor.directory : join(executor.directory, 'tasks', taskId);
+    const text = (await tailOf(files, join(folder, 'stderr'))) || (await tailOf(files, join(folder, 'stdout')));
+    if (text === '') return undefined;
+    // The task's variables tell which other values are secret.
+    const [, safe] = redact([task.info.command, text], await secretValues(flags.secretsDir));
+    return informativeLine(String(safe?.content).split('\n').slice(-consideredLines))?.slice(0, mostLength);
+  }
+  return undefined;
+}
+
+/** Only whole lines, since a part of a secret wouldn't be recognised. */
+async function tailOf(files: Files, path: string): Promise<string> {
+  try {
+    const { size } = await files.read(path, undefined, undefined);
+    const { data, offset } = await files.read(path, Math.max(0, size - tailBytes), tailBytes);
+    const lines = terminalText(data.toString('utf8'), false).split('\n');
+    const own = lines.slice(offset > 0 ? 1 : 0).filter((line) => line.trim() && !line.startsWith("Fetching URI '"));
+    return own.join('\n');
+  } catch {
+    // A task that never started has no output.
+    return '';
+  }
+}
+
+/** Also the lines of those with several, since only one line is kept. */
+async function secretValues(folder: string | undefined): Promise<string[]> {
+  if (folder === undefined) return [];
+  const names = await readdir(folder, { recursive: true }).catch(() => []);
+  const values = await Promise.all(names.map((name) => readRegular(join(folder, name)).then(String, () => '')));
+  return values.flatMap((value) => [value.trim(), ...value.split(/\r?\n/).filter((line) => line.length >= 8)]);
+}

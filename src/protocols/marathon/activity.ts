@@ -1,0 +1,116 @@
+import { isWithin } from './definition/path-id.ts';
+import type { PathId, Timestamp } from './types.ts';
+
+/** The embedded Marathon's record of what happened: GET reads it by an {@link ActivityQuery}, DELETE clears `app`. */
+export const activityPath = '/devcluster/activity';
+
+/** Where the embedded agent answers `{"line"}` with the most informative of a task's last lines, without secrets. */
+export const lastLinePath = '/devcluster/last-line';
+
+/** A change of an app or pod. */
+export interface ChangeActivity {
+  type: 'deployment' | 'rollback' | 'restart' | 'scaling' | 'removal';
+  app: PathId;
+  /** The app's `lastConfigChangeAt`, which versions share that only differ in the number of instances. */
+  version: Timestamp;
+  instances?: number;
+  commit?: string;
+  deployment?: string;
+  /** As Marathon reports it; absent if unknown. */
+  state?: 'running' | 'succeeded' | 'cancelled';
+  /** Why this version is known to have failed, whatever Marathon reported. */
+  failure?: string;
+}
+
+/** Something that happened to tasks, `count` times since `firstAt`. The task is the last one of them. */
+interface TaskActivity {
+  app: PathId;
+  /** As in {@link ChangeActivity}. */
+  version: Timestamp;
+  count: number;
+  firstAt: Timestamp;
+  message: string;
+  taskId: string;
+  agentId?: string;
+  node?: string;
+}
+
+/** A task ended by itself, or was killed for failing its health check. */
+export interface CrashActivity extends TaskActivity {
+  type: 'crash';
+  exitCode?: number;
+  line?: string;
+  /** The longest time that one of the tasks was up. */
+  upMs: number;
+}
+
+export interface HealthActivity extends TaskActivity {
+  type: 'unhealthy';
+  recoveredAt?: Timestamp;
+}
+
+/** Mesos has declared a node's agent unreachable, or it has registered again. */
+interface NodeActivity {
+  type: 'node-lost' | 'node-back';
+  node: string;
+}
+
+interface LeaderActivity {
+  type: 'leader';
+  component: 'marathon' | 'mesos-master';
+  /** `host:port` in the cluster. */
+  address: string;
+}
+
+export type ActivityContent = ChangeActivity | CrashActivity | HealthActivity | NodeActivity | LeaderActivity;
+
+export type ActivityEntry = ActivityContent & {
+  /** Stays the same when the entry is updated. */
+  id: number;
+  /** Greater than all earlier ones whenever an entry is added or updated. */
+  revision: number;
+  /** For repeats, the last time. */
+  at: Timestamp;
+};
+
+export interface Activity {
+  /** Oldest first. */
+  entries: ActivityEntry[];
+  /** Whether Marathon keeps no record, so that only each app's last change, scaling and failure are known. */
+  partial: boolean;
+}
+
+export interface ActivityQuery {
+  /** An app or a group. Entries about nodes and leaders belong to `/`. */
+  app?: PathId | undefined;
+  /** Milliseconds since 1970. */
+  since?: number | undefined;
+  /** Only entries with a greater revision. */
+  after?: number | undefined;
+  type?: string | undefined;
+}
+
+export function appOfEntry(entry: ActivityContent): PathId {
+  return 'app' in entry ? entry.app : '/';
+}
+
+export function matchesQuery(entry: ActivityEntry, { app = '/', since = 0, after = 0, type }: ActivityQuery): boolean {
+  const isOfType = type === undefined || entry.type === type;
+  return isOfType && entry.revision > after && isWithin(appOfEntry(entry), app) && Date.parse(entry.at) >= since;
+}
+
+export function byTime(a: ActivityEntry, b: ActivityEntry): number {
+  return Date.parse(a.at) - Date.parse(b.at) || a.id - b.id;
+}
+
+/** The path and query of a request. */
+export function activityRequest(query: ActivityQuery): string {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined);
+  return `${activityPath}?${new URLSearchParams(Object.fromEntries(given))}`;
+}
+
+/** The exit code in the message of a task's last status. */
+export function exitCodeOf(message: string): { exitCode?: number } {
+  const [, status] = /^(?:Command|Container) exited with status (\d+)/.exec(message) ?? [];
+  return status === undefined ? {} : { exitCode: Number(status) };
+}

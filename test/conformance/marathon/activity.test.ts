@@ -1,0 +1,106 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readActivity } from '../../../src/apps/activity/read.ts';
+import { appHistory } from '../../../src/apps/deployments/history.ts';
+import { createMarathonClient } from '../../../src/clients/marathon.ts';
+import { activityLine } from '../../../src/operations/activity.ts';
+import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
+import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
+
+let mesos: MesosForTests;
+let secrets: string;
+
+beforeAll(async () => {
+  secrets = await mkdtemp(join(tmpdir(), 'activity-'));
+  await writeFile(join(secrets, 'word'), 'swordfish');
+  mesos = await startEmbeddedMesos({ agent: { secrets_dir: secrets }, marathon: { enable_features: 'secrets' } });
+});
+afterAll(async () => {
+  await mesos.close();
+  await rm(secrets, { recursive: true });
+});
+
+const force = { force: true };
+const client = () => createMarathonClient({ urls: [mesos.marathon.url] });
+const entriesOf = async (app: string) => (await readActivity(client(), { app })).entries;
+const linesOf = async (app: string) => (await entriesOf(app)).map((entry) => activityLine(entry, undefined).text);
+const put = (id: string, fields: object) =>
+  client().putApp({ id, cpus: 0.01, mem: 8, backoffSeconds: 0.05, backoffFactor: 2, ...fields }, force);
+const isDone = () => expect.poll(() => client().deployments()).toEqual([]);
+const hasCrashed = (app: string, exitCode: number, times: number) =>
+  expect
+    .poll(async () => (await entriesOf(app)).flatMap((e) => (e.type === 'crash' && e.exitCode === exitCode ? e.count : [])))
+    .toSatisfy(([count]) => count >= times);
+
+test('`history` marks failed versions, and `rollback` skips them', async () => {
+  const good = await put('/web', { cmd: 'exec sleep 1000' });
+  await isDone();
+  await put('/web', { cmd: 'exit 1' });
+  await hasCrashed('/web', 1, 2);
+  await client().patchApp('/web', { instances: 2 }, force);
+  await put('/web', { cmd: 'exec sleep 1000', cpus: 1000 });
+  await expect.poll(async () => (await client().queue())[0]?.processedOffersSummary.unusedOffersCount).toBeGreaterThan(0);
+  await put('/web', { cmd: 'exit 2' });
+  await hasCrashed('/web', 2, 2);
+  expect((await appHistory(client(), '/web', 10)).map(({ failure }) => failure)).toEqual([
+    'exited with 2',
+    'no node could run it',
+    'exited with 1',
+    'exited with 1',
+    undefined,
+  ]);
+
+  const notes: string[] = [];
+  const progress = { ...silentProgress, note: (text: string) => void notes.push(text) };
+  const { title, change } = await planRollback({ progress }, client(), '/web', undefined);
+  expect(title).toContain(good.version);
+  expect(notes).toHaveLength(3);
+  expect(notes[2]).toMatch(/^skipping \S+, which failed: exited with 1$/);
+  await change(force);
+  await isDone();
+  await client().removeApp('/web');
+  await isDone();
+  expect((await linesOf('/web')).slice(-2)).toEqual(['rollback: done', 'removal: done']);
+});
+
+test('a failed health check is recorded with its recovery', async () => {
+  const flag = join(secrets, 'sick');
+  const check = { protocol: 'COMMAND', command: { value: `test ! -e ${flag}` }, intervalSeconds: 1, delaySeconds: 0 };
+  await put('/checked', { cmd: 'exec sleep 1000', healthChecks: [{ ...check, maxConsecutiveFailures: 0 }] });
+  await isDone();
+  await writeFile(flag, '');
+  await expect.poll(() => linesOf('/checked')).toEqual(['deployment: done', expect.stringMatching(/^failed its health/)]);
+  await rm(flag);
+  await expect.poll(async () => (await linesOf('/checked'))[1]).toContain('healthy again');
+});
+
+test('crashes are counted with their last line, without secrets; the next leader has them until they are cleared', async () => {
+  await put('/w1/job', {
+    cmd: 'echo "no luck with $A and $API_TOKEN" >&2; exit 3',
+    env: { A: { secret: 'word' }, API_TOKEN: 'Xy12345678' },
+    secrets: { word: { source: 'word' } },
+  });
+  await put('/w2/other', { cmd: 'true', instances: 0 });
+  await hasCrashed('/w1', 3, 3);
+  await client().removeApp('/w1/job', force);
+  await isDone();
+  const entries = await entriesOf('/w1');
+  expect(entries).toMatchObject([
+    { type: 'deployment', failure: 'Command exited with status 3' },
+    { type: 'crash', exitCode: 3, node: 'node-1' },
+    { type: 'removal', state: 'succeeded' },
+  ]);
+  expect(entries[1]).toMatchObject({ line: 'no luck with (removed) and (removed)' });
+
+  await mesos.restartMarathon();
+  expect(await entriesOf('/w1')).toEqual(entries);
+  const leaders = (await entriesOf('/')).flatMap((entry) => (entry.type === 'leader' ? entry.component : []));
+  expect(leaders).toEqual(['marathon', 'mesos-master', 'marathon']);
+  expect((await client().clearActivity('/w1'))?.entries).toEqual(entries);
+  await mesos.restartMarathon();
+  expect(await entriesOf('/w1')).toEqual([]);
+  expect(await entriesOf('/w2')).toHaveLength(1);
+});

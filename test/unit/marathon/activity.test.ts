@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import { partialActivity } from '../../../src/apps/activity/partial.ts';
+import { activityLimits, add, addRepeat, createLog, entriesOf } from '../../../src/embedded/marathon/activity/log.ts';
+import { type KnownNodes, nextLookMs, recordAgents } from '../../../src/embedded/marathon/activity/nodes.ts';
+import { activityLine } from '../../../src/operations/activity.ts';
+import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
+
+const version = '2026-01-01T00:00:00.000Z';
+
+function newLog() {
+  const time = { now: Date.parse(version) };
+  const log = createLog([], { now: () => time.now, onChange: () => {} });
+  const crash = (app: string, message: string) =>
+    addRepeat(log, { type: 'crash', app, version, message, taskId: 't', upMs: 5 });
+  const change = (app: string, type: 'deployment' | 'removal' = 'deployment') => add(log, { type, app, version });
+  return { log, time, crash, change };
+}
+
+describe('the history', () => {
+  it('counts repeats in one entry, also with others between them, but not hours later', () => {
+    const { log, time, crash } = newLog();
+    for (const message of ['a', 'b', 'a', 'a']) crash('/web', message);
+    time.now += 3_600_000;
+    crash('/web', 'a');
+    expect(entriesOf(log, '/web')).toMatchObject([{ count: 1 }, { message: 'a', count: 3 }, { count: 1 }]);
+  });
+
+  it("keeps other apps' entries and its own deployment during a crash loop", () => {
+    const { log, crash, change } = newLog();
+    change('/db');
+    change('/web');
+    for (let i = 0; i < 3000; i++) crash('/web', `exit ${i}`);
+    expect(entriesOf(log, '/db')).toHaveLength(1);
+    expect(entriesOf(log, '/web')).toHaveLength(activityLimits.perApp + 1);
+    expect(entriesOf(log, '/web')[0]?.type).toBe('deployment');
+  });
+
+  it('is bounded over removed apps, and in all', () => {
+    const { log, crash, change } = newLog();
+    change('/db');
+    for (let i = 0; i < 300; i++) change(`/gone${i}`, 'removal');
+    expect(log.entries.size).toBe(activityLimits.removedApps + 1);
+    expect(entriesOf(log, '/gone299')).toHaveLength(1);
+    for (let i = 0; i < 3000; i++) crash(`/app${i % 100}`, `exit ${i}`);
+    expect([...log.entries.values()].flat()).toHaveLength(activityLimits.total);
+    expect(entriesOf(log, '/db')).toHaveLength(1);
+  });
+
+  it('has nodes that were lost and are back, and looks for them only in between', () => {
+    const { log } = newLog();
+    const nodes: KnownNodes = new Map();
+    const agent = { id: 'S1', pid: 'slave(1)@h:1', hostname: 'h', active: true, attributes: { node: 'node-1' } };
+    recordAgents(log, nodes, { slaves: [agent] }, true);
+    recordAgents(log, nodes, { slaves: [] }, false);
+    recordAgents(log, nodes, { slaves: [], recovered_slaves: [agent] }, true);
+    expect(nextLookMs(nodes, log.now())).toBeUndefined();
+    recordAgents(log, nodes, { slaves: [] }, true);
+    expect(nextLookMs(nodes, log.now())).toBeDefined();
+    recordAgents(log, nodes, { slaves: [{ ...agent, id: 'S2' }] }, true);
+    expect(nextLookMs(nodes, log.now())).toBeUndefined();
+    expect(entriesOf(log, '/').map((entry) => activityLine(entry, undefined))).toMatchObject([
+      { subject: 'node-1', text: 'became unreachable' },
+      { subject: 'node-1', text: 'is back' },
+    ]);
+  });
+
+  it("is partial where only Marathon's own API tells it", () => {
+    const [scaled, failed] = ['2026-01-02T00:00:00.000Z', '2026-01-03T00:00:00.000Z'];
+    const app = {
+      id: '/web',
+      instances: 2,
+      labels: { 'devcluster.commit': 'c0ffee1234' },
+      versionInfo: { lastConfigChangeAt: version, lastScalingAt: scaled },
+      lastTaskFailure: { timestamp: failed, message: 'Command exited with status 3', version: scaled },
+    } as unknown as AppInfo;
+    const { entries, partial } = partialActivity([app], {});
+    expect(partial).toBe(true);
+    expect(entries.map((entry) => activityLine(entry, undefined).text)).toEqual([
+      'deployment of commit c0ffee1',
+      'scaling to 2 instances',
+      'exited with 3',
+    ]);
+    expect(partialActivity([app], { since: Date.parse(failed) }).entries).toMatchObject([{ exitCode: 3, version }]);
+  });
+});
