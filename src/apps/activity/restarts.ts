@@ -1,0 +1,24 @@
+import type { Activity } from '../../protocols/marathon/activity.ts';
+import type { PodJson } from '../../protocols/marathon/pods.ts';
+import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { describeEnd } from '../troubles/cause.ts';
+
+/** How often tasks of an app's current version have crashed, as `apps --json` prints it. */
+export interface Restarts {
+  count: number;
+  /** Whether only the last crash is known, so that there may be more. */
+  partial: boolean;
+  last: { at: string; cause: string; line?: string; taskId: string };
+}
+
+export function restartsOf(app: AppInfo | PodJson, { entries, partial }: Activity): Restarts | undefined {
+  const configured = 'versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined;
+  const all = entries.filter((entry) => entry.type === 'crash').filter((entry) => entry.app === app.id);
+  // A pod doesn't say when its configuration changed.
+  const crashes = all.filter(({ version, at }) => (configured ? version === configured : at >= app.version));
+  const last = crashes.at(-1);
+  if (!last) return undefined;
+  const { at, message, line, taskId } = last;
+  const count = crashes.reduce((sum, crash) => sum + crash.count, 0);
+  return { count, partial, last: { at, cause: describeEnd(message), ...(line && { line }), taskId } };
+}
