@@ -40,8 +40,14 @@ async function listAll({ marathon, mesos, cluster }: Destination): Promise<Row[]
   const found = await findTroubles(answers, evidenceOf(mesos, cluster?.plan, lostNow));
   const troubles = new Map(found.map((trouble) => [trouble.app, trouble]));
   return [
-    ...answers.apps.map((app) => ({ ...listedApp(app, troubles.get(app.id), locate), restarts: restartsOf(app, activity) })),
-    ...answers.pods.map((pod) => ({ ...listedPod(pod, troubles.get(pod.id), answers.deployments, locate), restarts: restartsOf(pod.spec, activity) })),
+    ...answers.apps.map((app) => ({
+      ...listedApp(app, troubles.get(app.id), locate),
+      restarts: restartsOf(app, activity),
+    })),
+    ...answers.pods.map((pod) => ({
+      ...listedPod(pod, troubles.get(pod.id), answers.deployments, locate),
+      restarts: restartsOf(pod.spec, activity),
+    })),
   ];
 }
 
@@ -59,7 +65,10 @@ export function appsText(apps: readonly Row[], withTasks: boolean, style: Style)
     apps.flatMap(({ document }) => document.trouble ?? []),
     style,
   );
-  const table = formatTable([withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold), ...rows]);
+  const table = formatTable([
+    withRestarts(['APP', 'RUNNING', 'HEALTH', 'WHERE', ''], 'RESTARTS').map(style.bold),
+    ...rows,
+  ]);
   return [table, ...(troubles.length > 0 ? ['', ...troubles] : [])].join('\n');
 }
 

@@ -32,7 +32,9 @@ const put = (id: string, fields: object) =>
 const isDone = () => expect.poll(() => client().deployments()).toEqual([]);
 const hasCrashed = (app: string, exitCode: number, times: number) =>
   expect
-    .poll(async () => (await entriesOf(app)).flatMap((e) => (e.type === 'crash' && e.exitCode === exitCode ? e.count : [])))
+    .poll(async () =>
+      (await entriesOf(app)).flatMap((e) => (e.type === 'crash' && e.exitCode === exitCode ? e.count : [])),
+    )
     .toSatisfy(([count]) => count >= times);
 
 test('`history` marks failed versions, and `rollback` skips them', async () => {
@@ -42,7 +44,9 @@ test('`history` marks failed versions, and `rollback` skips them', async () => {
   await hasCrashed('/web', 1, 2);
   await client().patchApp('/web', { instances: 2 }, force);
   await put('/web', { cmd: 'exec sleep 1000', cpus: 1000 });
-  await expect.poll(async () => (await client().queue())[0]?.processedOffersSummary.unusedOffersCount).toBeGreaterThan(0);
+  await expect
+    .poll(async () => (await client().queue())[0]?.processedOffersSummary.unusedOffersCount)
+    .toBeGreaterThan(0);
   await put('/web', { cmd: 'exit 2' });
   await hasCrashed('/web', 2, 2);
   expect((await appHistory(client(), '/web', 10)).map(({ failure }) => failure)).toEqual([
@@ -72,7 +76,9 @@ test('a failed health check is recorded with its recovery', async () => {
   await put('/checked', { cmd: 'exec sleep 1000', healthChecks: [{ ...check, maxConsecutiveFailures: 0 }] });
   await isDone();
   await writeFile(flag, '');
-  await expect.poll(() => linesOf('/checked')).toEqual(['deployment: done', expect.stringMatching(/^failed its health/)]);
+  await expect
+    .poll(() => linesOf('/checked'))
+    .toEqual(['deployment: done', expect.stringMatching(/^failed its health/)]);
   await rm(flag);
   await expect.poll(async () => (await linesOf('/checked'))[1]).toContain('healthy again');
 });

@@ -1,8 +1,4 @@
-import {
-  type ActivityEntry,
-  type ChangeActivity,
-  exitCodeOf,
-} from '../../../protocols/marathon/activity.ts';
+import { type ActivityEntry, type ChangeActivity, exitCodeOf } from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { redact } from '../../../support/redact.ts';
 import { healthOf } from '../core/health.ts';

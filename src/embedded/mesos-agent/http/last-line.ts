@@ -1,6 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { lastLinePath } from '../../../protocols/marathon/activity.ts';
 import { readRegular } from '../../../support/files.ts';
+import type { Route } from '../../../support/http-server.ts';
 import { informativeLine } from '../../../support/informative-line.ts';
 import { redact } from '../../../support/redact.ts';
 import { terminalText } from '../../../support/terminal-text.ts';
@@ -12,8 +14,20 @@ const tailBytes = 8192;
 const consideredLines = 20;
 const mostLength = 200;
 
+/** For Marathon's record of crashes. */
+export function lastLineRoute(agent: Agent, files: Files): Route {
+  return {
+    method: 'GET',
+    path: new RegExp(`^${lastLinePath}$`),
+    handler: async ({ query }) => ({
+      status: 200,
+      body: { line: await lastLineOf(agent, files, query.get('task') ?? '') },
+    }),
+  };
+}
+
 /** The most informative of a task's last lines on stderr or else on stdout, without secrets. */
-export async function lastLineOf({ journal, flags }: Agent, files: Files, taskId: string): Promise<string | undefined> {
+async function lastLineOf({ journal, flags }: Agent, files: Files, taskId: string): Promise<string | undefined> {
   for (const executor of [...executorsOf(journal.records), ...endedExecutorsOf(journal.records)]) {
     const task = [...executor.tasks.values(), ...executor.completedTasks].find(
       ({ info }) => info.task_id.value === taskId,

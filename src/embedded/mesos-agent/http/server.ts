@@ -21,6 +21,7 @@ import { runsInDocker } from '../tasks/tasks.ts';
 import { trashRoutes } from '../trash/routes.ts';
 import { type ContainerView, containerViews } from './container-views.ts';
 import { createFiles, type Files, FilesError, modeText, pageText } from './files.ts';
+import { lastLineRoute } from './last-line.ts';
 import { metricsView } from './metrics.ts';
 import { operatorApi } from './operator-api.ts';
 import { createSessions, type Sessions } from './sessions.ts';
@@ -110,10 +111,8 @@ export function createAgentHttp(agent: Agent): HttpServer {
         plain('/files/download'),
         withPath((_request, response, path) => download(response, files, path)),
       ),
-      any(
-        plain('/files/debug'),
-        shown(() => Object.fromEntries([...files.roots()].sort())),
-      ),
+      any(plain('/files/debug'), () => ({ status: 200, body: Object.fromEntries([...files.roots()].sort()) })),
+      lastLineRoute(agent, files),
       ...endedSandboxRoutes(agent, ready),
       ...trashRoutes(agent),
     ],
