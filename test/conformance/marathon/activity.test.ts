@@ -28,7 +28,7 @@ const client = () => createMarathonClient({ urls: [mesos.marathon.url] });
 const entriesOf = async (app: string) => (await readActivity(client(), { app })).entries;
 const linesOf = async (app: string) => (await entriesOf(app)).map((entry) => activityLine(entry, undefined).text);
 const put = (id: string, fields: object) =>
-  client().putApp({ id, cpus: 0.01, mem: 8, backoffSeconds: 0.05, backoffFactor: 2, ...fields }, force);
+  client().putApp({ id, cpus: 0.01, mem: 8, backoffSeconds: 0, ...fields }, force);
 const isDone = () => expect.poll(() => client().deployments()).toEqual([]);
 const hasCrashed = (app: string, exitCode: number, times: number) =>
   expect
