@@ -41,7 +41,8 @@ async function rollBack(known: Known, user: User, change: (typeof changes)[numbe
   await user.does('deploy', commit('old', 'one'));
   if (change === 'command to one that fails')
     for (const end of ['exit 1', 'exit 2']) await user.fails(7, 'deploy', commit('old', 'one', end));
-  else await user.does('deploy', commit(/files/.test(change) ? 'new' : 'old', /definition/.test(change) ? 'two' : 'one'));
+  else
+    await user.does('deploy', commit(/files/.test(change) ? 'new' : 'old', /definition/.test(change) ? 'two' : 'one'));
   if (change === 'files') {
     const { stderr } = await user.fails(7, 'rollback', id);
     execSync(/`(git .*?)`/.exec(stderr)?.[1] ?? 'false', { stdio: 'ignore' });

@@ -4,11 +4,12 @@ import { correctingGroup, deployingGroup, removingGroup } from './groups.ts';
 import { runningJob } from './jobs.ts';
 import { enlarging, interrupting, looking, losing, meeting, repairing, stopping } from './nodes.ts';
 import { deployingPod, removingPod, scalingPod } from './pods.ts';
+import { rollingBack } from './rollbacks.ts';
 
 /** Everything that a user may do at any time; what is here twice happens twice as often. */
 export const steps = [
   deploying,
-  deploying,
+  rollingBack,
   scaling,
   restarting,
   removing,

@@ -1,4 +1,5 @@
 import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
+import { informativeLine } from '../../support/informative-line.ts';
 import type { Away, Cause } from './cause.ts';
 import { fixedPorts, type PortDemand } from './room.ts';
 
@@ -62,13 +63,9 @@ function describeEnding({ end, starts, nextTrySeconds, lines }: Extract<Cause, {
   return `${end}${after}${evidence(lines)}${next}`;
 }
 
-/** The most informative line: after the reason, programs often print a stack trace or their version. */
 function evidence(lines: readonly string[]): string {
   const last = lines.at(-1);
-  const informative =
-    lines.findLast((line) => /^\S*(error|exception|fatal|panic)\b/i.test(line)) ??
-    lines.find((line) => /^npm (error|ERR!) (?!code|syscall|path|errno|command|signal)\S+ \S/.test(line)) ??
-    last;
+  const informative = informativeLine(lines);
   if (informative === undefined) return '';
   return informative === last ? `, last line: \`${last}\`` : `, it wrote: \`${informative}\``;
 }

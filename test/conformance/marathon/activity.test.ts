@@ -67,13 +67,16 @@ test('`history` marks failed versions, and `rollback` skips them', async () => {
   await isDone();
   await client().removeApp('/web');
   await isDone();
-  expect((await linesOf('/web')).slice(-2)).toEqual(['rollback: done', 'removal: done']);
+  expect((await linesOf('/web')).filter((line) => !line.startsWith('exited')).slice(-2)).toEqual([
+    'rollback: done',
+    'removal: done',
+  ]);
 });
 
 test('a failed health check is recorded with its recovery', async () => {
   const flag = join(secrets, 'sick');
   const check = { protocol: 'COMMAND', command: { value: `test ! -e ${flag}` }, intervalSeconds: 1, delaySeconds: 0 };
-  await put('/checked', { cmd: 'exec sleep 1000', healthChecks: [{ ...check, maxConsecutiveFailures: 0 }] });
+  await put('/checked', { cmd: 'exec sleep 1000', healthChecks: [{ ...check, maxConsecutiveFailures: 100 }] });
   await isDone();
   await writeFile(flag, '');
   await expect
