@@ -28,6 +28,27 @@ beforeAll(async () => {
 });
 afterAll(() => place.close());
 
+describe('a crash that nobody saw', () => {
+  it('is in `events --since` and among the restarts in `apps`', async () => {
+    const cmd = `cd ${place.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
+    await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
+    await place.json('deploy', 'once.json');
+    expect((await place.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
+    const { stdout } = await place.run('events', '--since', '1h', '--app', 'once');
+    expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
+
+    const { child, ended } = place.start(['events', '--since', '1h', '--app', 'once', '-f', '--json']);
+    let followed = '';
+    child.stdout?.on('data', (text) => (followed += text));
+    await expect.poll(() => followed).toContain('"exitCode":3');
+    await place.json('remove', '/once');
+    await expect.poll(() => followed).toContain('"type":"removal"');
+    child.kill('SIGINT');
+    await ended;
+    expect(followed.match(/"type":"crash"/g)).toHaveLength(1);
+  });
+});
+
 describe("an app's life", () => {
   it('is deployed from an ordinary definition, scaled, updated, rolled back and removed', async () => {
     const serve =

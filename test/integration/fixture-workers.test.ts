@@ -65,3 +65,19 @@ it("the report of a worker's test has its own apps and those of all, but not its
   }
   expect(texts[0]).toContain('/shared: 1 of 1 running');
 });
+
+it("a reset clears the worker's history, and a later report still says what happened during the test", async () => {
+  const [worker, neighbour] = await Promise.all(['w7', 'w8'].map((name) => joinCluster({ run, worker: name })));
+  const crash = { id: 'crash', cmd: 'echo oops; exit 3', cpus: 0.1, mem: 16 };
+  await worker!.deploy({ ...crash, id: 'earlier', instances: 0 });
+  const test = { file: 'b.test.js', name: 'a test', startedAt: Date.now() };
+  await Promise.all([worker!.deploy(crash, { mayEnd: true }), neighbour!.deploy(crash, { mayEnd: true })]);
+  const history = async (app: string) => (await worker!.marathon.activity({ app }))?.entries ?? [];
+  await worker!.waitFor(async () => (await history('/w7')).some(({ type }) => type === 'crash'));
+  await worker!.reset();
+  expect(await history('/w7')).toEqual([]);
+  expect(await history('/w8')).not.toEqual([]);
+  const summary = await reportFailure(worker!, test, join(stateHome, 'reports'));
+  expect(summary).toMatch(/what happened:\n[\s\S]*\/w7\/crash exited with 3: `oops`/);
+  expect(summary).not.toMatch(/\/w8\/|earlier deployment/);
+});

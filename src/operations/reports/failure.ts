@@ -2,6 +2,7 @@ import { clientsOf } from '../../cluster/clients.ts';
 import { messageOf } from '../../support/errors.ts';
 import { terminalText } from '../../support/terminal-text.ts';
 import { keepCluster, keepsFailed } from '../temporary/keep.ts';
+import { activitySummary } from './activity.ts';
 import { createReportFolder, listReport } from './folders.ts';
 import { lastOutput } from './last-output.ts';
 import { collectReport, type Report, type ReportSubject, serviceLines, statusOf, writeReport } from './write.ts';
@@ -59,10 +60,11 @@ export async function concludeFailure(
 }
 
 async function describeFailure(subject: ReportSubject, test: FailedTest): Promise<string[]> {
-  const [status, apps, logs] = await Promise.allSettled([
+  const [status, apps, logs, activity] = await Promise.allSettled([
     statusOf(subject),
     clientsOf(subject.record.plan).marathon.apps(),
     warnings(subject, test.startedAt),
+    activitySummary(subject, test.startedAt),
   ]);
   const lines: string[] = [];
   if (status.status === 'fulfilled') {
@@ -77,6 +79,7 @@ async function describeFailure(subject: ReportSubject, test: FailedTest): Promis
         `  ${app.id}: ${app.tasksRunning} of ${app.instances} running${trouble ? `; ${trouble.sentence}` : ''}`,
       );
     }
+  if (activity.status === 'fulfilled') lines.push(...activity.value.map((line) => `  ${line}`));
   if (logs.status === 'fulfilled') lines.push(...logs.value.map((line) => `  ${line}`));
   return lines;
 }

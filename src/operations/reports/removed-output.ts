@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ActivityEntry } from '../../protocols/marathon/activity.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { writeFileAtomic } from '../../support/files.ts';
 import type { Variables } from '../context.ts';
@@ -14,6 +15,8 @@ export interface RemovedOutput {
   output: TaskOutput[];
   /** Those of the apps, in which redaction finds the secrets that the output may have. */
   definitions: unknown;
+  /** The entries of the history. */
+  activity?: ActivityEntry[];
 }
 
 /** In characters: a report leaves out the older resets beyond this. */
@@ -25,7 +28,7 @@ export function removedOutputFolder(env: Variables, cluster: string): string {
 }
 
 export async function saveRemovedOutput(folder: string, removed: RemovedOutput): Promise<void> {
-  if (removed.output.length === 0) return;
+  if (removed.output.length === 0 && !removed.activity?.length) return;
   // Not recursive: the folder of a cluster that was removed meanwhile must not come back.
   await mkdir(folder, 0o700).catch(() => {});
   await writeFileAtomic(join(folder, `${Date.now()}-${randomBytes(4).toString('hex')}.json`), JSON.stringify(removed));

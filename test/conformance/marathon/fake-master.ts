@@ -294,6 +294,7 @@ export async function startFakeMaster(agents: FakeAgent[] = threeAgents(), port 
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => {
+      if (request.method === 'GET') return void response.writeHead(404).end();
       const call = JSON.parse(Buffer.concat(chunks).toString('utf8')) as SchedulerCall;
       calls.push(call);
       if (call.type === 'SUBSCRIBE') {

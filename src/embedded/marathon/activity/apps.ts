@@ -74,6 +74,15 @@ export function recordDeploymentEnd(log: ActivityLog, event: EventOf<'deployment
     }
 }
 
+/** The last leader may have ended before it stored how a deployment ended. */
+export function forgetStaleStates(log: ActivityLog, { deployments }: Marathon): void {
+  for (const entry of [...log.entries.values()].flat().filter(isChange)) {
+    if (entry.state !== 'running' || deployments.has(entry.deployment ?? '')) continue;
+    delete entry.state;
+    touch(log, entry);
+  }
+}
+
 /** Call it before the status changes its instance. @returns whether the task has crashed */
 export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventOf<'status_update_event'>): boolean {
   const { taskStatus: state, taskId } = event;

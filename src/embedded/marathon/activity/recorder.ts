@@ -18,7 +18,15 @@ import type { Network } from '../../../support/network.ts';
 import type { Marathon } from '../core/state.ts';
 import type { EventContent } from '../events.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
-import { nodeNameOf, recordChange, recordDeploymentEnd, recordFailure, recordHealth, recordStatus } from './apps.ts';
+import {
+  forgetStaleStates,
+  nodeNameOf,
+  recordChange,
+  recordDeploymentEnd,
+  recordFailure,
+  recordHealth,
+  recordStatus,
+} from './apps.ts';
 import { type ActivityLog, add, clear, createLog, entriesOf, touch } from './log.ts';
 import { type AgentList, type KnownNodes, nextLookMs, recordAgents, recordLost, recordPresent } from './nodes.ts';
 import { type StoredActivity, saveActivity } from './store.ts';
@@ -129,6 +137,7 @@ function takeMesosEvent(state: State, event: SchedulerEvent): void {
   if (event.type === 'SUBSCRIBED') {
     const master = state.master();
     if (master !== undefined) recordLeader(activity, 'mesos-master', master);
+    forgetStaleStates(activity, state.marathon());
     state.subscribedAt = state.clock.monotonic();
     lookAfter(state, registerMs);
   } else if (event.type === 'FAILURE' && !event.failure.executor_id) {

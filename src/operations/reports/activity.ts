@@ -1,0 +1,32 @@
+import { partialNotice } from '../../apps/activity/partial.ts';
+import { readActivity } from '../../apps/activity/read.ts';
+import { clientsOf } from '../../cluster/clients.ts';
+import { byTime, matchesQuery } from '../../protocols/marathon/activity.ts';
+import { activityLine } from '../activity.ts';
+import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
+import type { ReportSubject } from './write.ts';
+
+/** A summary shows the last ones. */
+const shownEntries = 15;
+
+/**
+ * Lines about what happened to the subject's apps and to the cluster, including what resets have cleared.
+ * @param since milliseconds since 1970
+ */
+export async function activitySummary({ record, env, isOwn }: ReportSubject, since: number): Promise<string[]> {
+  const [{ entries, partial }, removed] = await Promise.all([
+    readActivity(clientsOf(record.plan).marathon, { since }).catch(() => ({ entries: [], partial: false })),
+    readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
+  ]);
+  const all = [...removed.flatMap(({ activity = [] }) => activity), ...entries]
+    .filter((entry) => matchesQuery(entry, { since }) && (!('app' in entry) || isOwn(entry.app)))
+    .sort(byTime);
+  if (all.length === 0) return [];
+  const lines = all.slice(-shownEntries).map((entry) => {
+    const { time, subject, text } = activityLine(entry, record.plan);
+    return `  ${time} ${subject} ${text}`;
+  });
+  const head =
+    all.length > shownEntries ? `what happened (the last ${shownEntries} of ${all.length}):` : 'what happened:';
+  return [head, ...lines, ...(partial ? [`  ${partialNotice}`] : [])];
+}
