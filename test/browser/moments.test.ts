@@ -221,6 +221,22 @@ describe.skipIf(
     expect(await watching).toEqual({ moves: [], start: firstStart });
   });
 
+  it('says before Remove where an app’s data goes, and that command brings it back', async () => {
+    const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
+    const cmd = 'echo row >> data/rows; exec sleep 1000';
+    await deploy({ id: '/kept/db', ...sleeper, cmd, role: 'kept', container: { type: 'MESOS', volumes } });
+    const page = await visit('#/apps/%2Fkept%2Fdb');
+    await seen(page, '1 of 1 run');
+    await page.getByRole('button', { name: 'Remove' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Removing /kept/db moves its data to the trash;').waitFor();
+    const [, ...command] = (await dialog.locator('code').innerText()).split(' ');
+    await dialog.getByRole('button', { name: 'Remove' }).click();
+    await dialog.waitFor({ state: 'hidden' });
+    await place.json(...command);
+    expect((await place.run('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+  });
+
   describe('a definition', () => {
     it('with an id that is taken can get another one, or change the app that has it', async () => {
       await deploy({ id: '/my-app', ...sleeper });

@@ -39,6 +39,7 @@ const web = { ...small, id: 'web', cmd: 'exec sleep 100000' };
 function database({ prepare, container }: Setting, node: string) {
   const cmd = `${prepare}
     [ -d data/db ] || { rm -rf data/new; $as ${postgres}/initdb -N -U test --locale=C -D data/new && mv data/new data/db; }
+    echo 'host all all samehost trust' >> data/db/pg_hba.conf
     exec $as ${postgres}/postgres -D data/db -h $HOST -p $PORT0 -k '' -F`;
   const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 100 } };
   return { ...small, id: 'db', role: 'gr', cmd, constraints: [['node', 'IS', node]], container: container(volume) };

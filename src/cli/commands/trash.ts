@@ -60,7 +60,8 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
     '',
     `Kept for ${trashDays} days, up to ${megabytes} MB on each node. ${restoreCommand('APP')} restores the newest.`,
   ];
-  const nothing = group === '/' ? 'The trash is empty.' : `The trash has nothing of ${group}.`;
+  const isAll = group === '/' && trash.nodes.every(({ state }) => state === 'ready');
+  const nothing = isAll ? 'The trash is empty.' : 'Nothing was found in the trash.';
   output.result({ removals, unreachable: unreachableNodes(trash) }, rows.length > 0 ? lines.join('\n') : nothing);
 }
 
