@@ -9,7 +9,7 @@ export interface ActivityText {
   tone: 'good' | 'bad' | 'plain';
 }
 
-export interface ActivityNames {
+interface ActivityNames {
   /** The node of a service, by its `host:port` in the cluster. */
   nodeAt(address: string): string | undefined;
   time(at: string): string;
@@ -40,7 +40,7 @@ export function describeActivity(entry: ActivityEntry, names: ActivityNames): Ac
   }
 }
 
-export function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'>): string {
+function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'>): string {
   return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;
 }
 

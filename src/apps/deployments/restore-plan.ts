@@ -27,7 +27,7 @@ export interface SourceMismatch {
 }
 
 /** How to restore a version. */
-export type RestorePlan =
+type RestorePlan =
   /** As Marathon has stored it. */
   | { kind: 'stored' }
   /** With labels for the files that its tasks will run. `isSourceOnly`: the current definition is the same. */
