@@ -1,88 +1,75 @@
-import { type FSWatcher, statSync, watch } from 'node:fs';
-import { basename, join, sep } from 'node:path';
-import { systemCode } from './errors.ts';
+import { statSync } from 'node:fs';
+import { valueOr } from './errors.ts';
 import { createAutoResetEvent } from './settle.ts';
+import { forget, refresh, type WatchedTree, watchTree } from './watched-tree.ts';
 
 /** Watches files, and folders with everything in them. */
 export interface FileWatch {
-  add(paths: readonly string[]): void;
+  /** @param since files that have changed after this time count as saved */
+  add(paths: readonly string[], since?: Date): void;
   /** The files that were saved, added or removed since the last call; resolves when there are any. */
   next(): Promise<string[]>;
-  close(): Promise<void>;
+  close(): void;
 }
 
 /** Editors and programs write several files together, or one in several steps. */
 const settleMs = 50;
+/** A file that is written all the time, such as a log, must not hold back the others. */
+const longestSettleMs = 1000;
 
 /**
- * Ignores `node_modules`, and files and folders whose names begin with a dot. Resolves when no later change can be
- * missed.
+ * Follows symbolic links. In folders, it ignores `node_modules`, names that begin with a dot, and editors' temporary
+ * files.
  * @param ignored another folder to ignore
- * @param onLimit called when the system allows no more watches, so that changes will be missed
+ * @param warn called once for each reason why changes will be missed
  */
-export async function watchFiles(
-  paths: readonly string[],
-  ignored: string,
-  onLimit: (error: Error) => void,
-): Promise<FileWatch> {
-  const chokidar = await import('chokidar');
-  const roots = new Set(paths);
-  const isHidden = (name: string) => name.startsWith('.') || name === 'node_modules';
+export function watchFiles(paths: readonly string[], ignored: string, warn: (text: string) => void): FileWatch {
+  const trees = new Map<string, { tree: WatchedTree; touched: Set<string> }>();
   const saved = new Set<string>();
+  const warned = new Set<string>();
   const settled = createAutoResetEvent();
-  let timer: NodeJS.Timeout | undefined;
-  const note = (path: string) => {
-    saved.add(path);
-    settled.reset();
-    clearTimeout(timer);
-    timer = setTimeout(settled.set, settleMs);
+  let waiting: { timer: NodeJS.Timeout; until: number } | undefined;
+  const report = (files: readonly string[]) => {
+    for (const file of files) saved.add(file);
+    if (saved.size > 0) settled.set();
   };
-  // A folder that can't be read has nothing that could be run.
-  const onError = (error: unknown) => {
-    if (['EMFILE', 'ENFILE', 'ENOSPC'].includes(systemCode(error) ?? '')) onLimit(error as Error);
+  const settle = () => {
+    waiting = undefined;
+    for (const { tree, touched } of trees.values()) {
+      for (const path of touched) report(refresh(tree, path));
+      touched.clear();
+    }
   };
-  const watcher = new chokidar.FSWatcher({
-    ignoreInitial: true,
-    followSymlinks: false,
-    ignored: (path) => path === ignored || (!roots.has(path) && isHidden(basename(path))),
-  });
-  watcher.on('error', onError).on('all', (_event, path) => note(path));
-  const folders: FSWatcher[] = [];
-  const watchFolder = (folder: string) => {
-    const watching = watch(folder, { recursive: true }, (_event, name) => {
-      const path = join(folder, name ?? '');
-      if (!name?.split(sep).some(isHidden) && !`${path}/`.startsWith(`${ignored}/`)) note(path);
-    });
-    folders.push(watching.on('error', onError));
+  const warnOnce = (text: string) => {
+    if (!warned.has(text)) warn(text);
+    warned.add(text);
   };
-  const add = (some: readonly string[]) => {
-    // macOS watches a folder with all that is in it as one; chokidar would open every file.
-    const whole = process.platform === 'darwin' ? some.filter(isFolder) : [];
-    whole.forEach(watchFolder);
-    const others = some.filter((path) => !whole.includes(path));
-    if (others.length > 0) watcher.add(others);
-    return others.length;
+  const add: FileWatch['add'] = (roots, since) => {
+    for (const root of roots) {
+      if (trees.has(root)) continue;
+      const touched = new Set<string>();
+      const onEvent = (path: string) => {
+        touched.add(path);
+        waiting ??= { timer: setTimeout(settle, settleMs), until: performance.now() + longestSettleMs };
+        if (performance.now() < waiting.until) waiting.timer.refresh();
+      };
+      const { tree, files } = watchTree({ root, ignored, onEvent, warn: warnOnce });
+      trees.set(root, { tree, touched });
+      if (since) report(files.filter((file) => valueOr(() => statSync(file).ctimeMs > since.getTime(), false)));
+    }
   };
-  const ready = new Promise<void>((resolve) => watcher.once('ready', resolve));
-  if (add(paths) > 0) await ready;
+  add(paths);
   return {
-    add(more) {
-      const fresh = more.filter((path) => !roots.has(path));
-      for (const path of fresh) roots.add(path);
-      add(fresh);
-    },
+    add,
     async next() {
       await settled.wait();
       const files = [...saved];
       saved.clear();
       return files;
     },
-    async close() {
-      clearTimeout(timer);
-      for (const each of folders) each.close();
-      await watcher.close();
+    close() {
+      clearTimeout(waiting?.timer);
+      for (const { tree } of trees.values()) forget(tree, tree.root);
     },
   };
 }
-
-const isFolder = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

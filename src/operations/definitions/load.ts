@@ -63,7 +63,7 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   if (!options.containers) refuseImages(raw);
   if (!lenient) refuseEmpty(raw);
   const images: BuiltImage[] = [];
-  const facts = remember(gitFacts);
+  const facts = remember((folder) => gitFacts(folder, (text) => context.progress.warn(text)));
   const git = (folder: string) => facts(resolve(context.cwd, folder));
   const sources = {
     lazy: {

@@ -1,9 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { manyFiles } from '../../../src/apps/source/file-hashes.ts';
 import { gitFacts } from '../../../src/apps/source/git.ts';
+import { withoutIgnored } from '../../../src/apps/source/ignored.ts';
 import { findDockerfile, imageName } from '../../../src/apps/source/image.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 
@@ -86,6 +90,128 @@ describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of 
       code: 'NO_GIT',
       hint: expect.stringContaining('xcode-select --install'),
     });
+  });
+});
+
+describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the version of a folder', () => {
+  const write = async (path: string, text: string) => {
+    await mkdir(dirname(join(folder, path)), { recursive: true });
+    await writeFile(join(folder, path), text);
+  };
+  const commit = (path: string) => {
+    git('-C', path, 'add', '.');
+    git('-C', path, 'commit', '-qm', 'change');
+  };
+  const repository = async (path: string) => {
+    await write(`${path}/word`, 'one');
+    git('init', '-q', path);
+    commit(path);
+  };
+  const addSubmodule = (to: string, from: string) => {
+    git('-C', to, '-c', 'protocol.file.allow=always', 'submodule', 'add', '-q', join(folder, from), 'lib');
+    commit(to);
+  };
+  const withSubmodule = async () => {
+    await repository('library');
+    addSubmodule('app', 'library');
+  };
+  const version = async (path = 'app') => (await gitFacts(join(folder, path))).version;
+  beforeEach(() => repository('app'));
+
+  it.each<[string, string, () => Promise<unknown>]>([
+    ['a submodule', 'lib/word', withSubmodule],
+    [
+      'an untracked file of a submodule that git is told to ignore',
+      'lib/new',
+      () => withSubmodule().then(() => git('-C', 'app', 'config', 'submodule.lib.ignore', 'all')),
+    ],
+    [
+      'a submodule of a submodule',
+      'lib/lib/word',
+      async () => {
+        await withSubmodule();
+        addSubmodule('app/lib', 'library');
+        commit('app');
+      },
+    ],
+    ['a nested repository', 'lib/word', () => repository('app/lib')],
+    ['a nested repository without a commit', 'lib/word', async () => git('init', '-q', 'app/lib')],
+    ['a file that is assumed unchanged', 'word', async () => git('-C', 'app', 'update-index', '--assume-unchanged', 'word')],
+  ])('changes with each edit in %s', async (_, file, prepare) => {
+    await prepare();
+    const versions = [await version()];
+    for (const word of ['two', 'three', 'two']) {
+      await write(`app/${file}`, word);
+      versions.push(await version());
+    }
+    expect(new Set(versions).size).toBe(3);
+    expect(versions[3]).toBe(versions[1]);
+  });
+
+  it('changes with each commit in a nested repository', async () => {
+    await repository('app/lib');
+    const before = await version();
+    await write('app/lib/word', 'two');
+    commit('app/lib');
+    expect(await version()).not.toBe(before);
+  });
+
+  it.each(['shared', 'lib'])('changes with what a link leads to in the working tree (%s)', async (target) => {
+    await withSubmodule();
+    await write('app/shared/word', 'one');
+    await mkdir(join(folder, 'app/web'));
+    await symlink(`../${target}/word`, join(folder, 'app/web/word'));
+    commit('app');
+    const versions = [await version('app/web')];
+    await write('app/unrelated', 'x');
+    expect(await version('app/web')).toBe(versions[0]);
+    for (const word of ['two', 'three']) {
+      await write(`app/${target}/word`, word);
+      versions.push(await version('app/web'));
+    }
+    expect(new Set(versions).size).toBe(3);
+  });
+
+  it('is the one that released versions put into labels', async () => {
+    await withSubmodule();
+    const head = git('-C', 'app', 'rev-parse', 'HEAD');
+    expect(await version()).toBe(head);
+    await write('app/word', 'two');
+    await write('app/new', 'x');
+    const diff = git('-C', 'app', 'diff', 'HEAD', '--binary');
+    const hash = createHash('sha256').update(`${diff}\n\0new\0x`).digest('hex');
+    expect(await version()).toBe(`${head}-dirty.${hash.slice(0, 12)}`);
+  });
+
+  it('changes with one of very many untracked files, whose folder is named once', async () => {
+    await write('app/src/new', 'x');
+    for (const part of [0, 1]) await mkdir(join(folder, `app/src/cache/${part}`), { recursive: true });
+    for (let i = 0; i < manyFiles; i++) writeFileSync(join(folder, `app/src/cache/${i % 2}/${i}`), '');
+    // As if the files were old, so that their hashes are kept.
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 60_000);
+    onTestFinished(() => now.mockRestore());
+    const warn = vi.fn();
+    const versions: string[] = [];
+    for (const text of ['a', 'b', 'a']) {
+      await write('app/src/cache/0/0', text);
+      versions.push((await gitFacts(join(folder, 'app'), warn)).version);
+    }
+    expect(versions[1]).not.toBe(versions[0]);
+    expect(versions[2]).toBe(versions[0]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(`5000 of them are in ${folder}/app/src/cache. `)]]);
+  });
+
+  it('leaves out ignored files, also in submodules and behind links', async () => {
+    await withSubmodule();
+    await write('app/.gitignore', '*.log\ndata\n');
+    await write('app/lib/.gitignore', 'out/\n');
+    await mkdir(join(folder, 'outside'));
+    for (const name of ['data', 'linked']) await symlink('../outside', join(folder, 'app', name));
+    const [kept = [], ignored = []] = [
+      ['word', 'lib/word', 'linked/a', 'gone/a'],
+      ['a.log', 'lib/out/a', 'data/a', 'gone/a.log'],
+    ].map((names) => names.map((name) => join(folder, 'app', name)));
+    expect(await withoutIgnored([...kept, ...ignored])).toEqual(kept);
   });
 });
 

@@ -1,0 +1,92 @@
+import { createHash, type Hash } from 'node:crypto';
+import { closeSync, lstatSync, openSync, readlinkSync, readSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { valueOr } from '../../support/errors.ts';
+
+/** With more files than this, each has a hash of its own, so that `deploy --watch` only reads those that changed. */
+export const manyFiles = 5000;
+
+/** File systems round times, so a file that changed this recently may change again without getting another time. */
+const timePrecisionMs = 2000;
+
+interface Digest {
+  /** Unlike the time of modification, programs can't set it back. */
+  ctimeMs: number;
+  ino: number;
+  hash: string;
+}
+
+/** Of the folders with many files, by folder and name. */
+const digests = new Map<string, Map<string, Digest>>();
+
+/**
+ * Adds the names and contents of untracked files to a hash. It reads synchronously, which is several times as fast for
+ * small files, and lets the event loop run in between.
+ * @param warn called once for a folder with many files
+ */
+export async function addFiles(
+  hash: Hash,
+  folder: string,
+  names: readonly string[],
+  warn: (text: string) => void,
+): Promise<void> {
+  const isMany = names.length > manyFiles;
+  const before = digests.get(folder);
+  if (isMany && !before) warn(describeMany(folder, names));
+  const after = new Map<string, Digest>();
+  const settledBefore = Date.now() - timePrecisionMs;
+  const buffer = Buffer.allocUnsafe(1 << 18);
+  for (const [i, name] of names.entries()) {
+    if (i % 500 === 499) await setImmediate();
+    const path = `${folder}/${name}`;
+    const stats = valueOr(() => lstatSync(path), undefined);
+    if (!isMany || !stats) {
+      await addContent(hash.update(`\0${name}\0`), path, stats, buffer);
+      continue;
+    }
+    const { ctimeMs, ino } = stats;
+    let digest = before?.get(name);
+    if (digest?.ctimeMs !== ctimeMs || digest.ino !== ino)
+      digest = { ctimeMs, ino, hash: (await addContent(createHash('sha256'), path, stats, buffer)).digest('base64') };
+    if (ctimeMs < settledBefore) after.set(name, digest);
+    hash.update(`\0${name}\0${digest.hash}`);
+  }
+  if (isMany) digests.set(folder, after);
+}
+
+async function addContent(hash: Hash, path: string, stats: Stats | undefined, buffer: Buffer): Promise<Hash> {
+  let file: number | undefined;
+  try {
+    if (stats?.isSymbolicLink()) return hash.update(readlinkSync(path));
+    if (!stats?.isFile()) return hash;
+    file = openSync(path, 'r');
+    for (let left = stats.size; left > 0; ) {
+      const length = readSync(file, buffer);
+      hash.update(buffer.subarray(0, length));
+      left = length === 0 ? 0 : left - length;
+      if (left > 0) await setImmediate();
+    }
+  } catch {
+    // Deleted meanwhile, or not readable: it can't be part of a build either.
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+  return hash;
+}
+
+/** Names the deepest folder with most of the files or, if there is none, the fullest one. */
+function describeMany(folder: string, names: readonly string[]): string {
+  const counts = new Map<string, number>();
+  for (const name of names)
+    for (let end = name.indexOf('/'); end > 0; end = name.indexOf('/', end + 1)) {
+      const path = name.slice(0, end);
+      counts.set(path, (counts.get(path) ?? 0) + 1);
+    }
+  const sorted = [...counts].sort(([a, inA], [b, inB]) => inB - inA || b.length - a.length);
+  const [path, count] = sorted.findLast(([, each]) => each > names.length * 0.9) ?? sorted[0] ?? ['.', names.length];
+  return (
+    `Comparing ${names.length} untracked files slows deployments down; ${count} of them are in ${join(folder, path)}. ` +
+    'List them in .gitignore, unless a change there should replace tasks.'
+  );
+}

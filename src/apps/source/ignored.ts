@@ -1,0 +1,49 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { valueOr } from '../../support/errors.ts';
+import { gitIn } from './run-git.ts';
+
+/** A path whose folders are no symbolic links, and the top folder of its working tree. */
+interface Entry {
+  path: string;
+  root: string | undefined;
+}
+
+/** Where a folder really is, and the symbolic links in its path. */
+interface Place extends Entry {
+  links: Entry[];
+}
+
+/** The files that git doesn't ignore, and that aren't behind a link that it ignores; outside of a repository, all. */
+export async function withoutIgnored(files: readonly string[]): Promise<string[]> {
+  const places = new Map<string, Place>();
+  const entries = files.map((file): Entry[] => {
+    const { path, root, links } = placeOf(dirname(file), places);
+    return [...links, { path: join(path, basename(file)), root }];
+  });
+  // git refuses paths in a submodule or behind a link, so each working tree is asked about its own.
+  const trees = new Map<string, Set<string>>();
+  for (const { path, root } of entries.flat()) if (root) trees.set(root, (trees.get(root) ?? new Set()).add(path));
+  const ignored = new Set<string>();
+  for (const [root, paths] of trees) {
+    // git exits with 1 if it ignores none of them.
+    const answer = await gitIn(root)(['check-ignore', '-z', '--stdin'], [...paths].join('\0')).catch(() => '');
+    for (const path of answer.toString().split('\0')) ignored.add(path);
+  }
+  return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
+}
+
+/** @param folder need not exist any more */
+function placeOf(folder: string, known: Map<string, Place>): Place {
+  const find = (): Place => {
+    if (folder === '/') return { path: folder, root: undefined, links: [] };
+    const { path: above, root, links } = placeOf(dirname(folder), known);
+    const path = join(above, basename(folder));
+    const real = valueOr(() => realpathSync.native(path), path);
+    if (real !== path) return { ...placeOf(real, known), links: [...links, { path, root }] };
+    return { path, root: existsSync(join(path, '.git')) ? path : root, links };
+  };
+  const place = known.get(folder) ?? find();
+  known.set(folder, place);
+  return place;
+}

@@ -1,0 +1,115 @@
+import { createHash } from 'node:crypto';
+import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { valueOr } from '../../support/errors.ts';
+import { isWithin } from '../../support/links.ts';
+import { addFiles, manyFiles } from './file-hashes.ts';
+import { type Git, gitIn } from './run-git.ts';
+
+/** The files of a folder, and those that its symbolic links lead to in the same working tree. Names are relative to it. */
+export interface SourceFiles {
+  folder: string;
+  pathspecs: string[];
+  /** Those that git doesn't ignore; a nested repository is one name that ends with a slash. */
+  untracked: string[];
+  submodules: string[];
+  /** Files that `git status` skips (assume-unchanged, skip-worktree), with their object names in the index. */
+  skipped: Map<string, string>;
+}
+
+type Warn = (text: string) => void;
+
+/** Entries of `ls-files --stage -v` other than ordinary files: status tag, mode, object name and path. */
+const unusualEntries = /(?<=^|\0)(?!H 100)(\S) (\d+) (\w+) \d\t([^\0]+)/g;
+
+/** @param folder without symbolic links, like `root`, the top folder of its working tree */
+export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
+  const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
+  const [index, others] = await Promise.all([
+    git(['ls-files', '--stage', '-v', '-z', '--', ...pathspecs]),
+    git(['ls-files', '--others', '--exclude-standard', '-z', '--', ...pathspecs]),
+  ]);
+  const untracked = others.toString().split('\0').filter(Boolean).sort();
+  const files: SourceFiles = { folder, pathspecs, untracked, submodules: [], skipped: new Map() };
+  const links = (untracked.length > manyFiles ? [] : untracked).filter((name) => statsOf(folder, name)?.isSymbolicLink());
+  for (const [, tag = '', mode, object = '', name = ''] of index.toString().matchAll(unusualEntries)) {
+    if (mode === '160000') files.submodules.push(name);
+    else if (mode === '120000') links.push(name);
+    else if (/[a-zS]/.test(tag)) files.skipped.set(name, object);
+  }
+  const targets = links
+    .map((name) => valueOr(() => realpathSync.native(join(folder, name)), folder))
+    .filter((target) => isWithin(root, target) && !paths.some((path) => isWithin(resolve(folder, path), target)))
+    .map((target) => relative(folder, outermostRepository(root, target) ?? target));
+  return targets.length === 0 ? files : listFiles(git, folder, root, [...paths, ...new Set(targets)]);
+}
+
+/** The submodule or nested repository that contains a path; git lists nothing in it. */
+function outermostRepository(root: string, path: string): string | undefined {
+  const names = relative(root, path).split('/');
+  return names.map((_, i) => join(root, ...names.slice(0, i + 1))).find((each) => existsSync(join(each, '.git')));
+}
+
+/**
+ * A hash of what differs from HEAD; undefined if nothing does. Apps carry it in a label, so computing it differently for
+ * the same files replaces their tasks.
+ */
+export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): Promise<string | undefined> {
+  const { folder, pathspecs, untracked } = files;
+  // git only tells that a submodule has changes, not which.
+  const own = ['--ignore-submodules=dirty', '--', ...pathspecs];
+  const [status, edited] = await Promise.all([
+    git(['status', '--porcelain', '-z', '--untracked-files=no', ...own]),
+    editedAmongSkipped(git, files),
+  ]);
+  const nested: string[] = [];
+  for (const name of [...files.submodules, ...untracked.filter((each) => each.endsWith('/'))]) {
+    const state = await stateOfRepository(resolve(folder, name), name.endsWith('/'), warn);
+    if (state !== undefined) nested.push(`\0${name}\0${state}`);
+  }
+  if (status.length + edited.length + nested.length + untracked.length === 0) return undefined;
+  const hash = createHash('sha256');
+  if (status.length > 0)
+    hash.update(await git(['diff', 'HEAD', '--binary', '--no-color', '--no-ext-diff', '--no-textconv', ...own]));
+  await addFiles(hash, folder, [...untracked, ...edited], warn);
+  return hash.update(nested.join('')).digest('hex').slice(0, 12);
+}
+
+async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): Promise<string[]> {
+  // A sparse checkout lacks most of them.
+  const names = [...skipped.keys()].filter((name) => !name.includes('\n') && statsOf(folder, name)?.isFile());
+  if (names.length === 0) return [];
+  const paths = names.map((name) => `${join(folder, name)}\n`).join('');
+  const objects = (await git(['hash-object', '--stdin-paths'], paths).catch(() => '')).toString().split('\n');
+  return names.filter((name, i) => objects[i] !== skipped.get(name));
+}
+
+/**
+ * Identifies what the outer repository doesn't know of one inside it; undefined if there is nothing.
+ * @param isUntracked whether the outer one doesn't know its commit either
+ */
+async function stateOfRepository(folder: string, isUntracked: boolean, warn: Warn): Promise<string | undefined> {
+  if (!existsSync(join(folder, '.git'))) return undefined;
+  // In a git hook, these name the outer repository.
+  const { GIT_DIR, GIT_WORK_TREE, GIT_INDEX_FILE, ...env } = process.env;
+  const git = gitIn(folder, env);
+  const head = await git(['rev-parse', '--show-toplevel', '--verify', 'HEAD^{tree}']).catch(() => '');
+  const [root, tree] = head.toString().split('\n');
+  if (root === folder) {
+    const changes = await hashOfChanges(git, await listFiles(git, folder, folder), warn);
+    return isUntracked ? `${tree} ${changes ?? ''}` : changes;
+  }
+  // It has no commit yet, or git refuses it, as it does with those of other users.
+  const hash = createHash('sha256');
+  await addFiles(hash, folder, filesBelow(folder, '.').sort(), warn);
+  return hash.digest('hex');
+}
+
+function filesBelow(folder: string, path: string): string[] {
+  return valueOr(() => readdirSync(join(folder, path), { withFileTypes: true }), [])
+    .filter(({ name }) => name !== '.git')
+    .flatMap((entry) => (entry.isDirectory() ? filesBelow(folder, join(path, entry.name)) : join(path, entry.name)));
+}
+
+const statsOf = (folder: string, name: string) =>
+  valueOr(() => lstatSync(join(folder, name), { throwIfNoEntry: false }), undefined);

@@ -1,0 +1,144 @@
+import { type Dirent, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { messageOf, systemCode, valueOr } from './errors.ts';
+import { isWithin, resolveLinks } from './links.ts';
+
+/**
+ * A watched file, or a folder with everything in it. Only folders take a watch of the system, however many files they
+ * have. Paths begin with `root`, also behind symbolic links.
+ */
+export interface WatchedTree extends TreeOptions {
+  folders: Map<string, { real: string; names: Set<string> }>;
+  /** Real paths of the folders, so that each is watched once. */
+  seen: Set<string>;
+  /** By the path that they are for. */
+  watchers: Map<string, FSWatcher[]>;
+}
+
+export interface TreeOptions {
+  root: string;
+  /** A folder to leave out. */
+  ignored: string;
+  /** Something has happened to that path; `refresh` tells what. */
+  onEvent(path: string): void;
+  warn(text: string): void;
+}
+
+/** Autosave, backup and swap files of Emacs, Vim, JetBrains' editors and browsers. */
+const editorFile = /^#.*#$|~$|\.sw[nopx]$|___jb_\w+___$|\.crswap$/;
+
+const isSkipped = (name: string) => name.startsWith('.') || name === 'node_modules' || editorFile.test(name);
+
+/** A link may lead to a whole disk. */
+const mostFilesBehindLink = 100_000;
+
+/** What a pass over folders has found. Links wait until the end, so that folders are known by their real paths. */
+interface Scan {
+  files: string[];
+  links: string[];
+}
+
+/** @returns the tree, and the files in it */
+export function watchTree(options: TreeOptions): { tree: WatchedTree; files: string[] } {
+  const tree: WatchedTree = { ...options, folders: new Map(), seen: new Set(), watchers: new Map() };
+  return { tree, files: refresh(tree, tree.root) };
+}
+
+/** Looks at a path again. @returns the files that were or are there; none for one that has come and gone */
+export function refresh(tree: WatchedTree, path: string): string[] {
+  const parent = tree.folders.get(dirname(path));
+  if (!parent && path !== tree.root) return [];
+  const scan: Scan = { files: [], links: [] };
+  const before = !parent || parent.names.delete(basename(path)) ? forget(tree, path) : [];
+  const stats = valueOr(() => lstatSync(path), undefined);
+  if (!parent) follow(tree, path, scan);
+  else if (stats) addEntry(tree, path, stats, scan, Number.POSITIVE_INFINITY);
+  for (const link of scan.links) follow(tree, link, scan);
+  // A folder that is still there, or was, is only reported by its files.
+  return [...new Set([...before, ...scan.files])].filter((file) => !tree.folders.has(file));
+}
+
+/** Stops watching a path. @returns the files that were there */
+export function forget(tree: WatchedTree, path: string): string[] {
+  for (const watcher of tree.watchers.get(path) ?? []) watcher.close();
+  tree.watchers.delete(path);
+  const folder = tree.folders.get(path);
+  if (!folder) return [path];
+  tree.folders.delete(path);
+  tree.seen.delete(folder.real);
+  return [...folder.names].flatMap((name) => forget(tree, join(path, name)));
+}
+
+/** @param most no more folders are read when the scan has this many files */
+function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: Scan, most: number): void {
+  const parent = tree.folders.get(dirname(path));
+  if (!parent || path === tree.ignored) return;
+  const name = basename(path);
+  parent.names.add(name);
+  if (type.isSymbolicLink()) scan.links.push(path);
+  else if (type.isDirectory()) addFolder(tree, path, join(parent.real, name), scan, most);
+  else scan.files.push(path);
+}
+
+function addFolder(tree: WatchedTree, path: string, real: string, scan: Scan, most: number): void {
+  if (scan.files.length >= most) return;
+  tree.folders.set(path, { real, names: new Set() });
+  tree.seen.add(real);
+  if (!watchesRecursively()) watchFolder(tree, path, real);
+  // A folder that can't be read has nothing that could be run.
+  for (const entry of valueOr(() => readdirSync(real, { withFileTypes: true }), []))
+    if (!isSkipped(entry.name)) addEntry(tree, `${path}/${entry.name}`, entry, scan, most);
+}
+
+/** Watches what the root or a link leads to, and each link on the way, since it may be pointed elsewhere. */
+function follow(tree: WatchedTree, path: string, scan: Scan): void {
+  const parent = tree.folders.get(dirname(path));
+  const { links, end } = resolveLinks(parent ? join(parent.real, basename(path)) : path);
+  const isFolder = valueOr(() => statSync(path).isDirectory(), false);
+  const isNew = isFolder && !tree.seen.has(end);
+  if (!isNew) scan.files.push(path);
+  const obstacle = parent && obstacleOf(tree, [...links, end], isNew);
+  if (obstacle) return tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${obstacle}`);
+  // Editors replace files, which would end a watch of the file itself.
+  for (const each of new Set([...links, end]))
+    open(tree, path, dirname(each), false, (name) => name === basename(each) && tree.onEvent(path));
+  if (!isNew) return;
+  const most = parent ? scan.files.length + mostFilesBehindLink : Number.POSITIVE_INFINITY;
+  if (watchesRecursively()) watchFolder(tree, path, end);
+  addFolder(tree, path, end, scan, most);
+  if (scan.files.length >= most)
+    tree.warn(`The link ${path} is followed for only ${mostFilesBehindLink} files, so some changes are missed`);
+}
+
+/** Why a link isn't followed. @param way the links on the way, and its end */
+function obstacleOf(tree: WatchedTree, way: readonly string[], isNewFolder: boolean): string | undefined {
+  const end = way.at(-1) ?? '/';
+  if (way.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
+  if (isWithin(tree.ignored, end)) return "it leads into the clusters' state";
+  const top = tree.folders.get(tree.root)?.real ?? tree.root;
+  return isNewFolder && isWithin(end, top) ? 'it leads to a folder above the watched one' : undefined;
+}
+
+/** macOS watches a folder with all that is in it as one. */
+const watchesRecursively = () => process.platform === 'darwin';
+
+function watchFolder(tree: WatchedTree, path: string, real: string): void {
+  open(tree, path, real, watchesRecursively(), (name) => {
+    if (!name.split('/').some(isSkipped)) tree.onEvent(join(path, name));
+  });
+}
+
+function open(tree: WatchedTree, path: string, folder: string, recursive: boolean, on: (name: string) => void): void {
+  const onError = (error: unknown) => {
+    const code = systemCode(error) ?? '';
+    // The message's end names the folder, and all further ones would fail alike.
+    if (['EMFILE', 'ENFILE', 'ENOSPC'].includes(code))
+      tree.warn(`Not everything is watched, so some changes will be missed: ${messageOf(error).split(', watch ')[0]}`);
+  };
+  try {
+    const watcher = watch(folder, { recursive }, (_event, name) => on(name ?? '')).on('error', onError);
+    tree.watchers.set(path, [...(tree.watchers.get(path) ?? []), watcher]);
+  } catch (error) {
+    onError(error);
+  }
+}
