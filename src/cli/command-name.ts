@@ -24,21 +24,39 @@ export function commandName({ program, cwd, env }: Invocation): string {
   return /^[\w./@+-]+$/.test(shown) ? shown : shellWord(shown);
 }
 
+/** Joins the parts of a template literal. */
+type Tag = (literals: readonly string[], ...values: unknown[]) => string;
+
 /**
- * All texts call the program `devcluster`; this adapts the command lines in them, so that they can be copied.
+ * All texts call the program `devcluster`; this tag adapts the command lines that begin in its literal parts, so that
+ * they can be copied. The values between those parts stay as they are.
  * @param commands names of the commands
  * @param cluster added with -c, unless the line names one itself
  */
-export function commandLinesWith(
-  program: string,
-  commands: readonly string[],
-  cluster?: string,
-): (text: string) => string {
-  const pattern = new RegExp(`(?<![\\w./-])devcluster(?= (?:\\[|--help|(?:${commands.join('|')})\\b))`, 'g');
-  // After `--`, -c belongs to another program.
-  const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
-  return (text) =>
-    text.replace(pattern, (_, at: number) =>
-      cluster === undefined || namesCluster.test(text.slice(at)) ? program : `${program} -c ${cluster}`,
-    );
+export function commandLinesWith(program: string, commands: readonly string[], cluster?: string): Tag {
+  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster(?= (?:\\[|--help|(?:${commands.join('|')})\\b))`, 'g');
+  const namesCluster = /^[^`\n]* -c /;
+  return (literals, ...values) => {
+    const text = joined(literals, ...values);
+    const withoutValues = joined(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
+    return text.replace(pattern, (name, at: number) => {
+      if (!withoutValues.startsWith(name, at)) return name;
+      return cluster === undefined || namesCluster.test(text.slice(at)) ? program : `${program} -c ${cluster}`;
+    });
+  };
 }
+
+const joined: Tag = (literals, ...values) => String.raw({ raw: literals }, ...values);
+
+let current = joined;
+
+/** Sets what `asTyped` does from now on. Constants of modules that are loaded by then keep the plain name. */
+export function useCommandLines(tag: Tag): void {
+  current = tag;
+}
+
+/**
+ * The build puts this tag before the literals that name the program; see scripts/command-lines.mjs.
+ * @public
+ */
+export const asTyped: Tag = (literals, ...values) => current(literals, ...values);

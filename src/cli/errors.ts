@@ -7,11 +7,8 @@ export interface ErrorReport {
   document: { error: { code: string; message: string; hint?: string; details?: unknown } };
 }
 
-/**
- * Converts anything that was thrown to a report for the user.
- * @param asTyped adapts the command lines in a hint, so that they can be copied
- */
-export function reportOf(error: unknown, asTyped = (text: string) => text): ErrorReport {
+/** Converts anything that was thrown to a report for the user. */
+export function reportOf(error: unknown): ErrorReport {
   const explained = error instanceof DevclusterError ? error : systemError(error);
   if (!explained)
     return {
@@ -26,7 +23,7 @@ export function reportOf(error: unknown, asTyped = (text: string) => text): Erro
       error: {
         code: explained.code,
         message: explained.message,
-        ...(explained.hint === undefined ? {} : { hint: asTyped(explained.hint) }),
+        ...(explained.hint === undefined ? {} : { hint: explained.hint }),
         ...(explained.details === undefined ? {} : { details: explained.details }),
       },
     },

@@ -1,5 +1,5 @@
 import { DevclusterError, exitCodes, systemCode } from '../support/errors.ts';
-import { commandLinesWith, commandName } from './command-name.ts';
+import { commandLinesWith, commandName, useCommandLines } from './command-name.ts';
 import { commands } from './commands.ts';
 import { formatError, reportOf } from './errors.ts';
 import { loadCommand } from './load-command.ts';
@@ -24,31 +24,32 @@ export async function main(argv: readonly string[]): Promise<never> {
   const invocation = { program: process.argv[1] ?? '', cwd: process.cwd(), env: process.env };
   const program = commandName(invocation);
   const names = commands.map(({ name }) => name);
-  let asTyped = commandLinesWith(program, names);
+  const withProgram = commandLinesWith(program, names);
+  useCommandLines(withProgram);
   try {
     const request = parseArguments(argv, commands);
     if (request.kind === 'text') {
-      await write(process.stdout, asTyped(request.text));
+      // Help has only our own text, from tables that were loaded before the program's name was known.
+      await write(process.stdout, withProgram([request.text]));
       process.exit(exitCodes.ok);
     }
     const { globals, command } = request;
     ({ json, verbose } = globals);
     // Without -c, the next command would apply to another cluster.
-    asTyped = commandLinesWith(program, names, globals.cluster);
+    useCommandLines(commandLinesWith(program, names, globals.cluster));
     // Steps are redrawn until they end. A command that watches doesn't end, so it prints lines.
     const draws = request.options.watch !== true && canBeDrawnOn(process);
-    const shown = (progress = await createProgress(globals, color, asTyped, draws));
+    const shown = (progress = await createProgress(globals, color, draws));
     const lastWords = new Set<string>();
     const signal = ownSignals({
       cleansUp: command.cleansUp === true,
       onFirst: () => shown.warn('interrupted, cleaning up; press Ctrl-C again to quit at once'),
       // Written at once, even while steps are being drawn.
       onLeave: () => {
-        for (const sentence of lastWords)
-          process.stderr.write(textFor(process.stderr, asTyped(`\n${sentence}\n`), false));
+        for (const sentence of lastWords) process.stderr.write(textFor(process.stderr, `\n${sentence}\n`, false));
       },
     });
-    const output = createStdout(globals, asTyped);
+    const output = createStdout(globals);
     const module = await loadCommand(command.name);
     const { arguments: given, options } = request;
     context = {
@@ -76,12 +77,12 @@ export async function main(argv: readonly string[]): Promise<never> {
     // What followed -c wasn't meant as a cluster.
     if (misread) asTyped = commandLinesWith(program, names);
     const error = misread ?? (context ? await (await import('./explain.ts')).explain(thrown, context) : thrown);
-    const report = reportOf(error, asTyped);
+    const report = reportOf(error);
     exitCode = report.exitCode;
     if (json) await write(process.stdout, `${jsonText(report.document, 2)}\n`);
     if (!json || verbose) {
       const unexpected = !(error instanceof DevclusterError) && exitCode === exitCodes.unexpected;
-      const text = asTyped(formatError(error, createStyle(color), verbose || unexpected));
+      const text = formatError(error, createStyle(color), verbose || unexpected);
       await write(process.stderr, textFor(process.stderr, text, color));
     }
   }
@@ -89,20 +90,15 @@ export async function main(argv: readonly string[]): Promise<never> {
   process.exit(exitCode);
 }
 
-function createStdout(globals: GlobalOptions, asTyped: (text: string) => string): Output {
+function createStdout(globals: GlobalOptions): Output {
   const color = wantsColor(process.stdout, process.env, globals.color);
   const print = (text: string) => void process.stdout.write(textFor(process.stdout, text, color));
-  return createOutput(print, { json: globals.json, color, asTyped });
+  return createOutput(print, { json: globals.json, color });
 }
 
-async function createProgress(
-  globals: GlobalOptions,
-  color: boolean,
-  asTyped: (text: string) => string,
-  draws: boolean,
-): Promise<CliProgress> {
+async function createProgress(globals: GlobalOptions, color: boolean, draws: boolean): Promise<CliProgress> {
   const options = { quiet: globals.quiet, verbose: globals.verbose, style: createStyle(color) };
-  const toStderr = (text: string) => void process.stderr.write(textFor(process.stderr, asTyped(text), color));
+  const toStderr = (text: string) => void process.stderr.write(textFor(process.stderr, text, color));
   if (!globals.quiet && draws) {
     const { createTerminalProgress } = await import('./terminal/progress-in-place.ts');
     return createTerminalProgress(toStderr, options);

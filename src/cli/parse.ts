@@ -157,7 +157,7 @@ function wordsOf(argv: readonly string[]): string[] {
 }
 
 /** Names of our commands in other tools, unless they are similar to ours. */
-const foreignWords: Readonly<Record<string, string>> = {
+const foreignWords = (): Readonly<Record<string, string>> => ({
   create: 'up',
   delete: 'down` (the cluster) or `devcluster remove',
   destroy: 'down',
@@ -171,7 +171,7 @@ const foreignWords: Readonly<Record<string, string>> = {
   shell: 'exec',
   config: 'generate config',
   info: 'status',
-};
+});
 
 /** Commander would treat `devcluster pu --help` as a request for the general help, and `stat` as `start`. */
 function unknownCommand(word: string, commands: readonly CommandSpec[]): DevclusterError {
@@ -179,7 +179,7 @@ function unknownCommand(word: string, commands: readonly CommandSpec[]): Devclus
     word,
     commands.map(({ name }) => name),
   );
-  const foreign = foreignWords[word];
+  const foreign = foreignWords()[word];
   return new DevclusterError('usage', 'USAGE', `unknown command '${word}'`, {
     hint: foreign
       ? `Here that is \`devcluster ${foreign}\`.`

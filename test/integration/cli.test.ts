@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { createWorkplace, type Result, type Workplace } from './devcluster.ts';
+import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
 
 let place: Workplace;
 beforeAll(async () => {
@@ -34,6 +34,26 @@ describe('before there is a cluster', () => {
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(/Usage: .*devcluster.* <command>/);
     expect((await place.run('up', '--help')).stdout).toContain('--keep-failed');
+  });
+
+  it("hints can be copied, while users' text and what is generated stay as they are", async () => {
+    const run = (...args: string[]) => place.run('-c', 'shop', ...args);
+    const value = 'Run `devcluster up` as a devcluster job';
+    const file = join(place.folder, 'quoting.json');
+    await writeFile(
+      file,
+      JSON.stringify({ id: '/quoting', container: { docker: { image: 'web' } }, env: { NOTE: value } }),
+    );
+    expect((await run('generate', 'kubernetes', file)).stdout).toContain(value);
+    await writeFile(file, `{ ${value}`);
+    const { stderr } = await run('generate', 'kubernetes', file);
+    expect(stderr).toContain(`{ ${value}`);
+    expect(stderr).toContain(`\`${bin} -c shop deploy\` takes`);
+    expect(failure(await place.run('delete', '--json')).hint).toBe(
+      `Here that is \`${bin} down\` (the cluster) or \`${bin} remove\`.`,
+    );
+    expect((await run('completion', 'fish')).stdout).not.toContain(bin);
+    await rm(file);
   });
 
   it('wrong usage has exit code 2 and a suggestion', async () => {

@@ -126,7 +126,7 @@ describe('a cluster with the samples', () => {
     await rename(installed, `${installed}-moved`);
     installed = `${installed}-moved`;
     const before = await statusOf(place);
-    expect(before.nodes[0]?.warning).toContain('was moved or removed; `devcluster up` repairs that');
+    expect(before.nodes[0]?.warning).toMatch(/was moved or removed; `\S+ up` repairs that/);
     const page = () => httpCall(`${before.endpoints?.console}/`);
     expect((await page()).body.toString()).toContain('was moved or removed');
 

@@ -31,7 +31,9 @@ export async function listFiles(git: Git, folder: string, root: string, paths = 
   ]);
   const untracked = others.toString().split('\0').filter(Boolean).sort();
   const files: SourceFiles = { folder, pathspecs, untracked, submodules: [], skipped: new Map() };
-  const links = (untracked.length > manyFiles ? [] : untracked).filter((name) => statsOf(folder, name)?.isSymbolicLink());
+  const links = (untracked.length > manyFiles ? [] : untracked).filter((name) =>
+    statsOf(folder, name)?.isSymbolicLink(),
+  );
   for (const [, tag = '', mode, object = '', name = ''] of index.toString().matchAll(unusualEntries)) {
     if (mode === '160000') files.submodules.push(name);
     else if (mode === '120000') links.push(name);

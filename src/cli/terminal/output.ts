@@ -42,20 +42,17 @@ export async function writeNewFile(
 export interface OutputOptions {
   json: boolean;
   color: boolean;
-  /** Adapts the command lines in a text, so that they can be copied. */
-  asTyped?: (text: string) => string;
 }
 
 /** @param write writes to stdout */
 export function createOutput(write: (text: string) => void, options: OutputOptions): Output {
-  const { asTyped = (text) => text } = options;
   return {
     json: options.json,
     color: options.color && !options.json,
     style: createStyle(options.color && !options.json),
     result(document, text) {
       if (options.json) write(`${jsonText(document, 2)}\n`);
-      else if (text !== '') write(asTyped(text.endsWith('\n') ? text : `${text}\n`));
+      else if (text !== '') write(text.endsWith('\n') ? text : `${text}\n`);
     },
     event(document, text) {
       write(`${options.json ? jsonText(document) : text}\n`);

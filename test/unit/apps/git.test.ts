@@ -136,7 +136,11 @@ describe.skipIf(skippedWithout('git', 'changes that git status hides'))('the ver
     ],
     ['a nested repository', 'lib/word', () => repository('app/lib')],
     ['a nested repository without a commit', 'lib/word', async () => git('init', '-q', 'app/lib')],
-    ['a file that is assumed unchanged', 'word', async () => git('-C', 'app', 'update-index', '--assume-unchanged', 'word')],
+    [
+      'a file that is assumed unchanged',
+      'word',
+      async () => git('-C', 'app', 'update-index', '--assume-unchanged', 'word'),
+    ],
   ])('changes with each edit in %s', async (_, file, prepare) => {
     await prepare();
     const versions = [await version()];

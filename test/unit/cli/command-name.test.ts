@@ -33,16 +33,23 @@ describe('what to type to run devcluster again', () => {
 
 it('command lines in texts change, and nothing else does', () => {
   const asTyped = commandLinesWith('npx devcluster', ['up', 'status', 'support-bundle']);
-  expect(asTyped('Run `devcluster up`, or eval "$(devcluster status)".\n  devcluster support-bundle')).toBe(
+  expect(asTyped(['Run `devcluster up`, or eval "$(devcluster status)".\n  devcluster support-bundle'])).toBe(
     'Run `npx devcluster up`, or eval "$(npx devcluster status)".\n  npx devcluster support-bundle',
   );
-  const others = 'devcluster upholds, /bin/devcluster up, devcluster.yml, devcluster does';
-  expect(asTyped(others)).toBe(others);
+  const others = 'devcluster upholds, /bin/devcluster up, devcluster.yml, devcluster does, npx devcluster up';
+  expect(asTyped([others])).toBe(others);
 });
 
 it('command lines name the cluster that -c named, once', () => {
   const asTyped = commandLinesWith('devcluster', ['down', 'up'], 'shop');
-  expect(asTyped('Run `devcluster down -c shop`, then `devcluster up`.')).toBe(
+  expect(asTyped(['Run `devcluster down -c shop`, then `devcluster up`.'])).toBe(
     'Run `devcluster down -c shop`, then `devcluster -c shop up`.',
+  );
+});
+
+it('values in a text stay as they are, whatever they look like', () => {
+  const asTyped = commandLinesWith('npx devcluster', ['logs', 'up'], 'shop');
+  expect(asTyped`It said: ${'Run `devcluster up`.'} See devcluster ${'logs'}, not devcluster ${'0.1.0'}.`).toBe(
+    'It said: Run `devcluster up`. See npx devcluster -c shop logs, not devcluster 0.1.0.',
   );
 });
