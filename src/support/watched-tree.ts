@@ -98,7 +98,10 @@ function follow(tree: WatchedTree, path: string, scan: Scan): void {
   const isNew = isFolder && !tree.seen.has(end);
   if (!isNew) scan.files.push(path);
   const obstacle = parent && obstacleOf(tree, [...links, end], isNew);
-  if (obstacle) return tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${obstacle}`);
+  if (obstacle) {
+    tree.warn(`The link ${path} is not followed, so changes behind it are missed: ${obstacle}`);
+    return;
+  }
   // Editors replace files, which would end a watch of the file itself.
   for (const each of new Set([...links, end]))
     open(tree, path, dirname(each), false, (name) => name === basename(each) && tree.onEvent(path));

@@ -1,5 +1,5 @@
-import { dirname, relative } from 'node:path';
-import { withoutIgnored } from '../../apps/source/git.ts';
+import { relative, resolve } from 'node:path';
+import { withoutIgnored } from '../../apps/source/ignored.ts';
 import { namesPathIn } from '../../apps/source/named-paths.ts';
 import { createTaskFinder, liveTasks } from '../../apps/tasks/app-tasks.ts';
 import { readTaskLogs } from '../../apps/tasks/logs.ts';
@@ -21,6 +21,8 @@ import { definitionPaths, planOptions } from './plan-options.ts';
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
+/** How many saved files to name. */
+const mostNamed = 10;
 
 /**
  * Deploys, and deploys again whenever a definition or a file that its apps may run is saved, until Ctrl-C. Each
@@ -32,15 +34,14 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
       hint: 'Name a file or a folder, or leave out --watch.',
     });
-  const files = await watchFiles(paths, statePaths(context.env).root, ({ message }) =>
-    context.progress.warn(`Not everything is watched, so some changes will be missed: ${message}`),
-  );
+  const files = watchFiles(paths, statePaths(context.env).root, (text) => context.progress.warn(text));
+  const definitionFiles = new Set(paths);
   const apps = new Set<string>();
   const unseen = new Set<string>();
   const split = createAppWrittenFilter();
   const nextChanges = async (began: number): Promise<string[]> => {
     for (;;) {
-      const { changes, appWritten } = split(await savedSources(files), performance.now() - began);
+      const { changes, appWritten } = split(await savedSources(files, definitionFiles), performance.now() - began);
       for (const file of appWritten) context.progress.warn(describeAppWritten(relative(context.cwd, file)));
       if (changes.length > 0) return changes;
     }
@@ -50,6 +51,7 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
   void followOutput(context, destination, apps);
   const onPlanned = ({ definitions }: PlannedDeployment) => {
     for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) apps.add(id);
+    for (const { source } of definitions) definitionFiles.add(resolve(context.cwd, source));
   };
   while (!context.signal.aborted) {
     const began = performance.now();
@@ -81,11 +83,15 @@ async function deployAgain(
   saved: readonly string[],
   onPlanned: (planned: PlannedDeployment) => void,
 ): Promise<void> {
+  const began = new Date();
   const planned = await planDeployment(context, destination, { ...(await planOptions(context, true)), saved });
   onPlanned(planned);
-  files.add(sourcesOf(planned));
+  // A file may be saved during the first build, before its folder is known.
+  files.add(sourcesOf(planned), began);
   if (saved.length > 0) {
-    context.progress.note(`saved: ${saved.map((file) => relative(context.cwd, file)).join(', ')}`);
+    const named = saved.slice(0, mostNamed).map((file) => relative(context.cwd, file));
+    const more = saved.length > mostNamed ? ` and ${saved.length - mostNamed} more` : '';
+    context.progress.note(`saved: ${named.join(', ')}${more}`);
     const changed = planned.changes.filter(({ change }) => change !== 'none');
     for (const line of formatChanges(changed, createStyle(false)).split('\n')) context.progress.note(line);
   }
@@ -112,11 +118,12 @@ function sourcesOf({ definitions, images }: PlannedDeployment): string[] {
   return [...named, ...images.map(({ folder }) => folder)];
 }
 
-/** Resolves when files have been saved that git doesn't ignore. */
-async function savedSources(files: FileWatch): Promise<string[]> {
+/** Resolves when definitions have been saved, or files that git doesn't ignore. */
+async function savedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
   for (;;) {
-    const [first = '', ...others] = await files.next();
-    const sources = await withoutIgnored(dirname(first), [first, ...others]);
+    const saved = await files.next();
+    const kept = new Set(await withoutIgnored(saved));
+    const sources = saved.filter((file) => kept.has(file) || definitions.has(file));
     if (sources.length > 0) return sources;
   }
 }
