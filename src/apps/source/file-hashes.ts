@@ -10,6 +10,8 @@ export const manyFiles = 5000;
 /** File systems round times, so a file that changed this recently may change again without getting another time. */
 const timePrecisionMs = 2000;
 
+const batchSize = 500;
+
 interface Digest {
   /** Unlike the time of modification, programs can't set it back. */
   ctimeMs: number;
@@ -31,29 +33,44 @@ export async function addFiles(
   names: readonly string[],
   warn: (text: string) => void,
 ): Promise<void> {
-  const isMany = names.length > manyFiles;
-  const before = digests.get(folder);
-  if (isMany && !before) warn(describeMany(folder, names));
-  const after = new Map<string, Digest>();
-  const settledBefore = Date.now() - timePrecisionMs;
   const buffer = Buffer.allocUnsafe(1 << 18);
-  for (const [i, name] of names.entries()) {
-    if (i % 500 === 499) await setImmediate();
-    const path = `${folder}/${name}`;
-    const stats = valueOr(() => lstatSync(path), undefined);
-    if (!isMany || !stats) {
-      await addContent(hash.update(`\0${name}\0`), path, stats, buffer);
-      continue;
-    }
-    const { ctimeMs, ino } = stats;
-    let digest = before?.get(name);
-    if (digest?.ctimeMs !== ctimeMs || digest.ino !== ino)
-      digest = { ctimeMs, ino, hash: (await addContent(createHash('sha256'), path, stats, buffer)).digest('base64') };
-    if (ctimeMs < settledBefore) after.set(name, digest);
-    hash.update(`\0${name}\0${digest.hash}`);
+  if (names.length > manyFiles) {
+    if (!digests.has(folder)) warn(describeMany(folder, names));
+    return addDigests(hash, folder, names, buffer);
   }
-  if (isMany) digests.set(folder, after);
+  for (const [i, name] of names.entries()) {
+    if (i % batchSize === 0) await setImmediate();
+    const path = `${folder}/${name}`;
+    await addContent(hash.update(`\0${name}\0`), path, statsOf(path), buffer);
+  }
 }
+
+async function addDigests(hash: Hash, folder: string, names: readonly string[], buffer: Buffer): Promise<void> {
+  const known = digests.get(folder) ?? new Map<string, Digest>();
+  // Deleted files would add up.
+  if (known.size > 2 * names.length) known.clear();
+  digests.set(folder, known);
+  const settledBefore = Date.now() - timePrecisionMs;
+  for (let start = 0; start < names.length; start += batchSize) {
+    let batch = '';
+    for (const name of names.slice(start, start + batchSize)) {
+      const path = `${folder}/${name}`;
+      const stats = statsOf(path);
+      if (!stats) continue;
+      const { ctimeMs, ino } = stats;
+      let digest = known.get(name);
+      if (digest?.ctimeMs !== ctimeMs || digest.ino !== ino) {
+        digest = { ctimeMs, ino, hash: (await addContent(createHash('sha256'), path, stats, buffer)).digest('base64') };
+        if (ctimeMs < settledBefore) known.set(name, digest);
+      }
+      batch += `\0${name}\0${digest.hash}`;
+    }
+    hash.update(batch);
+    await setImmediate();
+  }
+}
+
+const statsOf = (path: string) => valueOr(() => lstatSync(path), undefined);
 
 async function addContent(hash: Hash, path: string, stats: Stats | undefined, buffer: Buffer): Promise<Hash> {
   let file: number | undefined;
