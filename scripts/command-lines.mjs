@@ -8,7 +8,7 @@ const sources = fileURLToPath(new URL('../src/', import.meta.url));
 const tagModule = `${sources}cli/command-name.ts`;
 
 /** Files whose texts are stored or read by programs, and so must not depend on how the command was called. */
-const verbatimFiles = /^(plan\/|protocols\/|components\/console\.ts|cli\/(init-file\.ts|completion\/))/;
+const verbatimFiles = /^(components\/console\.ts|cli\/(init-file\.ts|completion\/))/;
 /** Properties of which the same is true: what a lock is held for, and a framework's name. */
 const verbatimKeys = ['doing', 'name'];
 
