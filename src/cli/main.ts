@@ -25,6 +25,7 @@ export async function main(argv: readonly string[]): Promise<never> {
   const program = commandName(invocation);
   const names = commands.map(({ name }) => name);
   const withProgram = commandLinesWith(program, names);
+  let withCluster = withProgram;
   useCommandLines(withProgram);
   try {
     const request = parseArguments(argv, commands);
@@ -36,7 +37,8 @@ export async function main(argv: readonly string[]): Promise<never> {
     const { globals, command } = request;
     ({ json, verbose } = globals);
     // Without -c, the next command would apply to another cluster.
-    useCommandLines(commandLinesWith(program, names, globals.cluster));
+    withCluster = commandLinesWith(program, names, globals.cluster);
+    useCommandLines(withCluster);
     // Steps are redrawn until they end. A command that watches doesn't end, so it prints lines.
     const draws = request.options.watch !== true && canBeDrawnOn(process);
     const shown = (progress = await createProgress(globals, color, draws));
@@ -73,9 +75,10 @@ export async function main(argv: readonly string[]): Promise<never> {
     await progress.close();
   } catch (thrown) {
     await progress?.close();
+    // If a separator is missing, what followed -c wasn't meant as a cluster.
+    useCommandLines(withProgram);
     const misread = (await import('./missing-separator.ts')).withMissingSeparator(thrown, argv, commands);
-    // What followed -c wasn't meant as a cluster.
-    if (misread) asTyped = commandLinesWith(program, names);
+    useCommandLines(withCluster);
     const error = misread ?? (context ? await (await import('./explain.ts')).explain(thrown, context) : thrown);
     const report = reportOf(error);
     exitCode = report.exitCode;
