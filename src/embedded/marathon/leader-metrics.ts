@@ -37,7 +37,7 @@ export function describeLeader(metrics: Metrics, marathon: Marathon, clock: Cloc
   metrics.gauge('instances.running.gauge', inCondition('Running'));
   metrics.gauge('instances.staged.gauge', inCondition('Staging'));
   metrics.gauge('instances.launchqueue.gauge', () =>
-    [...marathon.queue.values()].reduce((sum, { ids }) => sum + ids.size, 0),
+    [...marathon.queue].reduce((sum, [id, { ids }]) => sum + ids.size + (marathon.backlog.get(id) ?? 0), 0),
   );
   metrics.gauge('instances.inflight-kills.gauge', () => marathon.kills.size);
   metrics.gauge('instances.launch-overdue.gauge', () => overdueInstances(marathon).length);

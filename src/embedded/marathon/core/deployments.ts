@@ -11,7 +11,7 @@ import type { Deployment, Marathon, OpenAction } from './state.ts';
 
 /** Deployments run in parallel, since no two of them change the same app. */
 
-/** How many instances one decision starts or ends at most; the next decision follows at once. */
+/** How many instances one decision ends at most; the next decision follows at once. */
 const portion = 100;
 
 /**
@@ -71,7 +71,7 @@ export function decide(marathon: Marathon, appId: PathId): void {
   const { action, app } = open.action;
   const stops = action === 'StopApplication';
   if (kill.length > 0) (stops ? decommission : retire)(marathon, kill.slice(0, portion));
-  if (start > 0) startInstances(marathon, app, Math.min(start, portion));
+  startInstances(marathon, app, start);
   if (!done) return;
   if (stops) forgetApp(marathon, app);
   else unwatchReadiness(marathon, app.id);

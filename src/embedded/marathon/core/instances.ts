@@ -2,7 +2,7 @@ import type { PathId } from '../../../protocols/marathon/types.ts';
 import { newInstanceId } from '../model/ids.ts';
 import { holdsNothing, type Instance, isReleasable, rescheduled } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
-import { dequeue, enqueue } from './queue.ts';
+import { dequeue, enqueue, waitingOf } from './queue.ts';
 import { type Marathon, timestamp } from './state.ts';
 
 /** The instances of one app, in order of creation. */
@@ -53,15 +53,28 @@ function waits(instance: Instance): boolean {
   return instance.condition === 'Scheduled' && instance.goal === 'Running';
 }
 
-/** Schedules new instances. Stopped instances with data are used first. */
+/** How many new instances of an app wait for an offer at most. Each takes memory, a stored document and an event. */
+const mostWaiting = 100;
+
+/**
+ * Schedules new instances. Stopped instances with data are used first. Those beyond `mostWaiting` are only counted, as
+ * the app's backlog, and scheduled when others have been launched.
+ */
 export function startInstances(marathon: Marathon, spec: RunSpec, count: number): void {
+  marathon.backlog.delete(spec.id);
+  if (count === 0) return;
   const since = timestamp(marathon);
   const resting = instancesOf(marathon, spec.id)
     .filter((instance) => instance.goal === 'Stopped' && instance.reservation && holdsNothing(instance))
     .slice(0, count);
   for (const instance of resting)
     putInstance(marathon, { ...rescheduled(instance), goal: 'Running', appVersion: spec.version, since });
-  for (let i = resting.length; i < count; i++)
+  // Those with a reservation wait for one agent, and must not keep others from the rest.
+  const waiting = [...waitingOf(marathon, spec.id)].filter((id) => !marathon.instances.get(id)?.reservation);
+  const missing = count - resting.length;
+  const room = Math.max(0, mostWaiting - waiting.length);
+  if (missing > room) marathon.backlog.set(spec.id, missing - room);
+  for (let i = 0; i < Math.min(missing, room); i++)
     putInstance(marathon, {
       id: newInstanceId(spec.id, marathon.sources.now(), marathon.sources.random),
       appId: spec.id,

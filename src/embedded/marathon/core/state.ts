@@ -49,6 +49,8 @@ export interface Marathon {
 
   /** Instances that wait for an offer, by app; the app at the front is next. */
   readonly queue: Map<PathId, Waiting>;
+  /** How many more instances of an app are to start than are scheduled, see `startInstances`. */
+  readonly backlog: Map<PathId, number>;
   /** By `delayKey`. */
   readonly delays: Map<string, Delay>;
   /** Limits the number of simultaneous launches; tokens return over time and when tasks run. */

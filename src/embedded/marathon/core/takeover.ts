@@ -55,6 +55,7 @@ function createMarathon(
     queue: new Map(),
     delays: new Map(),
     tokens: { left: options.launchTokens, refilling: false },
+    backlog: new Map(),
     releasable: new Set(),
     offers: [],
     unsent: new Set(),

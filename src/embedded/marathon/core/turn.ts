@@ -60,7 +60,9 @@ function follow(marathon: Marathon, change: InstanceChange): void {
   if (after?.condition === 'Running' && before?.condition !== 'Running') giveTokenBack(marathon);
   followDemand(marathon, change);
   followKill(marathon, change);
-  marathon.pending.decisions.add((after ?? before)!.appId);
+  const { appId } = (after ?? before)!;
+  marathon.pending.decisions.add(appId);
+  if (marathon.backlog.has(appId)) marathon.pending.scales.add(appId);
   followReadiness(marathon, change);
   followHealth(marathon, change);
   followUnreachable(marathon, change);

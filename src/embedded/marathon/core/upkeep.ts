@@ -16,6 +16,7 @@ const overdueMs = 5000;
 export function scaleApp(marathon: Marathon, appId: PathId): void {
   if (marathon.locks.has(appId)) return;
   const { log } = marathon.effects;
+  const hadBacklog = marathon.backlog.delete(appId);
   const spec = marathon.specs.get(appId);
   const instances = instancesOf(marathon, appId);
   if (!spec) {
@@ -28,7 +29,7 @@ export function scaleApp(marathon: Marathon, appId: PathId): void {
   const wanted = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
   const [from, to] = [wanted.length, spec.instances];
   if (from < to) {
-    log.info('scaling up', { app: appId, from, to });
+    if (!hadBacklog) log.info('scaling up', { app: appId, from, to });
     const resumed = resumeAway(marathon, instances, to - from);
     startInstances(marathon, spec, to - from - resumed);
   } else if (from > to) {

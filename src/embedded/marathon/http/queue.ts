@@ -23,7 +23,7 @@ function list(context: ApiContext, request: HttpRequest): HttpAnswer {
     const backoffUntil = delayedUntil(marathon, app);
     const state = {
       ...record,
-      count: ids.size,
+      count: ids.size + (marathon.backlog.get(id) ?? 0),
       lastOffers: [...record.lastOffers.values()],
       ...(backoffUntil === undefined ? {} : { backoffUntil }),
     };
