@@ -2,6 +2,8 @@ import { existsSync, lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { DevclusterError, messageOf, systemCode, valueOr } from '../support/errors.ts';
 import { readTextFile } from '../support/text-file.ts';
+import { settingRows } from './settings.ts';
+import { largeYaml, outlineYaml } from './yaml-outline.ts';
 
 const configFileNames = ['devcluster.yml', 'devcluster.yaml'] as const;
 
@@ -54,10 +56,19 @@ export async function readNamedFile(path: string): Promise<{ path: string; text:
   });
 }
 
+/** Whether a text is too large to be parsed quickly, and evidently no configuration. */
+function isLargeData(text: string): boolean {
+  if (text.length < largeYaml) return false;
+  const [first] = outlineYaml(text, [...new Set(settingRows.map(([path]) => path.split('.')[0]!))]);
+  return first !== undefined && (first.isItem || first.keys.size === 0);
+}
+
 /** @param absent system errors that mean that there is no file */
 async function readText(path: string, absent: readonly string[]): Promise<string | undefined> {
   try {
-    return await readTextFile(path);
+    const text = await readTextFile(path);
+    if (isLargeData(text)) throw new Error('it is not one map of settings, but other data');
+    return text;
   } catch (error) {
     if (absent.includes(systemCode(error) ?? '')) return undefined;
     throw new DevclusterError('usage', 'CONFIG_UNREADABLE', `${path} can't be read: ${messageOf(error)}`, {

@@ -20,7 +20,7 @@ export interface Fault {
 
 export const deepest = 100;
 export const tooDeep = `it is nested deeper than ${deepest} levels`;
-/** The maximum number of values that aliases may stand for, in total. */
+/** The maximum number of values that aliases may stand for in one document. */
 const mostAliases = 100_000;
 
 interface Resolving {

@@ -1,4 +1,5 @@
 import {
+  Composer,
   type Document,
   isMap,
   isPair,
@@ -7,12 +8,13 @@ import {
   Lexer,
   LineCounter,
   type Node,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   visit,
 } from 'yaml';
 import type { TextPlace } from '../support/excerpt.ts';
 import { codeFence, mergeConflict } from '../support/json-fault.ts';
+import { atOnce, type InParts } from '../support/turns.ts';
 import { deepest, type Fault, inWords, isMerge, likelyCause, resolveAliases, tooDeep } from './yaml-faults.ts';
 
 export interface YamlValue {
@@ -32,14 +34,16 @@ export interface YamlText extends YamlValue {
   place(path: readonly (string | number)[], key?: boolean): { line: number; column: number };
 }
 
+type YamlDocument = YamlValue & Pick<YamlText, 'place'>;
+
 /** Reads a text with one document. */
 export function readYaml(text: string): YamlText {
-  const { documents, errors, at } = parse(text);
+  const { documents, errors, at } = atOnce(parse(text));
   const [document, another] = documents;
   const contents = document?.contents;
   if (another) errors.push({ ...at(another.range[0]), message: 'a second document begins here; only one is expected' });
   return {
-    ...(document && errors.length === 0 ? valuesOf(document) : { value: undefined, written: undefined }),
+    ...(document && errors.length === 0 ? atOnce(valuesOf(document)) : { value: undefined, written: undefined }),
     errors,
     place: placesIn(contents, at),
   };
@@ -69,18 +73,20 @@ function placesIn(contents: Node | null | undefined, at: (offset: number) => Tex
 }
 
 /** Reads a text that may have several documents, with `---` between them. */
-export function readYamlDocuments(text: string): {
-  values: (YamlValue & Pick<YamlText, 'place'>)[];
-  errors: YamlText['errors'];
-} {
-  const { documents, errors, at } = parse(text);
-  const read = (document: Document.Parsed) => ({ ...valuesOf(document), place: placesIn(document.contents, at) });
-  return { errors, values: errors.length > 0 ? [] : documents.map(read) };
+export function* readYamlDocuments(text: string): InParts<{ values: YamlDocument[]; errors: YamlText['errors'] }> {
+  const { documents, errors, at } = yield* parse(text);
+  const values: YamlDocument[] = [];
+  for (const document of errors.length > 0 ? [] : documents)
+    values.push({ ...(yield* valuesOf(document)), place: placesIn(document.contents, at) });
+  return { errors, values };
 }
 
-function valuesOf(document: Document.Parsed): YamlValue {
+function* valuesOf(document: Document.Parsed): InParts<YamlValue> {
+  yield;
   const value = document.toJS();
+  yield;
   visit(document, { Scalar: (_, node) => void (isSpelled(node) && (node.value = node.source)) });
+  yield;
   return { value, written: document.toJS() };
 }
 
@@ -88,13 +94,14 @@ function valuesOf(document: Document.Parsed): YamlValue {
 const isSpelled = ({ type, value }: Scalar) => type === 'PLAIN' && value !== null && typeof value !== 'string';
 
 /** Parses all documents but empty ones, since many files end with `---`. */
-function parse(text: string) {
+function* parse(text: string) {
   const lineCounter = new LineCounter();
   const at = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
     return { line: Math.max(line, 1), column: Math.max(col, 1) };
   };
-  const parsed = isNestedWithoutEnd(text) ? undefined : parseAll(text, lineCounter);
+  const parsed = yield* parseAll(text, lineCounter);
+  yield;
   const documents = (parsed ?? []).filter(({ contents, errors }) => errors.length > 0 || !isEmpty(contents));
   const faults = parsed ? faultsOf(text, documents) : [{ offset: 0, message: tooDeep }];
   return { documents, errors: faults.map(({ offset, message }) => ({ ...at(offset), message })), at };
@@ -102,18 +109,33 @@ function parse(text: string) {
 
 const isEmpty = (node: unknown) => node === null || (isScalar(node) && node.value === null && node.source === '');
 
+/** How many tokens are parsed between two chances for signals and timers. */
+const tokensAPart = 1000;
+
 /** @returns undefined if it is nested too deeply for the parser */
-function parseAll(text: string, lineCounter: LineCounter): Document.Parsed[] | undefined {
+function* parseAll(text: string, lineCounter: LineCounter): InParts<Document.Parsed[] | undefined> {
+  const parser = new Parser(lineCounter.addNewLine);
+  // Duplicates are found later: the parser would compare each key with all others.
+  const composer = new Composer({ uniqueKeys: false, merge: true });
+  const isTooDeep = watchNesting();
+  const documents: Document.Parsed[] = [];
+  let count = 0;
+  lineCounter.addNewLine(0);
   try {
-    // Duplicates are found later: the parser would compare each key with all others.
-    const options = { lineCounter, prettyErrors: false, uniqueKeys: false, merge: true };
-    const documents = [...parseAllDocuments(text, options)] as Document.Parsed[];
-    const isTooDeep = documents.some(({ errors }) => errors.some(({ message }) => /call stack/.test(message)));
-    return isTooDeep ? undefined : documents;
+    for (const token of new Lexer().lex(text)) {
+      if (isTooDeep(token)) return undefined;
+      for (const node of parser.next(token)) documents.push(...composer.next(node));
+      if (++count % tokensAPart === 0) yield;
+    }
+    for (const node of parser.end()) documents.push(...composer.next(node));
+    documents.push(...composer.end());
   } catch (error) {
     if (error instanceof RangeError) return undefined;
     throw error;
   }
+  return documents.some(({ errors }) => errors.some(({ message }) => /call stack/.test(message)))
+    ? undefined
+    : documents;
 }
 
 function faultsOf(text: string, documents: readonly Document.Parsed[]): Fault[] {
@@ -129,14 +151,14 @@ function faultsOf(text: string, documents: readonly Document.Parsed[]): Fault[] 
 }
 
 /**
- * Whether brackets, or hyphens in a row, are nested too deeply. They take few bytes, but the parser's time grows
- * quadratically with their depth.
+ * Tells, token by token, whether brackets, or hyphens in a row, are nested too deeply. They take few bytes, but the
+ * parser's time grows quadratically with their depth.
  */
-function isNestedWithoutEnd(text: string): boolean {
+function watchNesting(): (token: string) => boolean {
   let brackets = 0;
   let hyphens = 0;
   let before = '';
-  for (const token of new Lexer().lex(text)) {
+  return (token) => {
     // The token after this mark is text, whatever it looks like.
     const sign = before === '\u001f' ? '' : token;
     before = token;
@@ -144,9 +166,8 @@ function isNestedWithoutEnd(text: string): boolean {
     else if (sign === ']' || sign === '}') brackets--;
     else if (sign === '-' || sign === '?') hyphens++;
     else if (sign === '\n') hyphens = 0;
-    if (brackets > deepest || hyphens > deepest) return true;
-  }
-  return false;
+    return brackets > deepest || hyphens > deepest;
+  };
 }
 
 function pairOf(items: readonly unknown[], key: string | number): { key: Node; value: Node | undefined } | undefined {

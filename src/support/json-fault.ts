@@ -5,6 +5,10 @@ export interface JsonFault {
   what: string;
 }
 
+/** More levels could overflow the stack of recursive functions. */
+const deepestJson = 500;
+export const jsonTooDeep = `it is nested deeper than ${deepestJson} levels`;
+
 /** Copied with a definition from a web page or a chat. */
 export const codeFence = 'remove the code fence (```), here and at the end';
 
@@ -84,7 +88,7 @@ export function jsonFault(text: string): JsonFault | undefined {
   };
   const value = (depth: number) => {
     space();
-    if (depth > 500) fail('it is nested too deep');
+    if (depth > deepestJson) fail(jsonTooDeep);
     const char = text[at];
     if (char === '{') {
       const known = new Set<string>();

@@ -1,9 +1,10 @@
+import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 
 /** What Marathon takes in one request, and far more than anybody writes by hand. */
 const largestBytes = 16 << 20;
+const tooLarge = () => new Error(`it is larger than ${largestBytes >> 20} MB`);
 
 const standardInput = '/dev/stdin';
 
@@ -29,21 +30,33 @@ export function isOpenPipe(path: string): boolean {
  * @throws Error that says what the file is instead, in words that follow its name and a colon; the system's errors
  */
 export async function readTextFile(path: string): Promise<string> {
-  return decodeText(await readPlainFile(path, largestBytes));
+  return decodeText(await readPlainFile(path));
 }
 
 /** The content of a regular file; reading others could block forever. @throws Error as in `readTextFile` */
-export async function readPlainFile(path: string, most = Number.POSITIVE_INFINITY): Promise<Buffer> {
+export async function readPlainFile(path: string): Promise<Buffer> {
   if (isOpenPipe(path)) {
-    const read = pipes.get(path) ?? (path === standardInput ? buffer(process.stdin) : readFile(path));
+    const read = pipes.get(path) ?? readPipe(path === standardInput ? process.stdin : createReadStream(path));
     pipes.set(path, read);
     return read;
   }
   const stats = await stat(path);
   if (stats.isDirectory()) throw new Error('it is a folder');
   if (!stats.isFile()) throw new Error('it is not a regular file, but a pipe, socket or device');
-  if (stats.size > most) throw new Error(`it is larger than ${most >> 20} MB`);
+  if (stats.size > largestBytes) throw tooLarge();
   return readFile(path);
+}
+
+/** Reads a pipe to its end, but no further than the size limit of files. @throws Error as in `readTextFile` */
+export async function readPipe(pipe: AsyncIterable<Buffer>): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of pipe) {
+    size += chunk.length;
+    if (size > largestBytes) throw tooLarge();
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 /** @throws Error as in `readTextFile` */
@@ -57,5 +70,5 @@ export function decodeText(bytes: Buffer): string {
   }
   if (text.includes('\0')) throw new Error('it is not text, or is UTF-16 without a byte order mark; save it in UTF-8');
   // Some programs end lines with \r alone, and copies between systems may add a second one.
-  return text.replace(/\r+\n|\r/g, '\n');
+  return text.replace(/\r+\n?/g, (ends) => (ends.endsWith('\n') ? '\n' : '\n'.repeat(ends.length)));
 }

@@ -6,10 +6,12 @@ import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts'
 import { excerpt, placeOf, type TextPlace } from '../../support/excerpt.ts';
 import { jsonFault } from '../../support/json-fault.ts';
 import { isOpenPipe, namedPath, readTextFile } from '../../support/text-file.ts';
+import { atOnce, inTurns } from '../../support/turns.ts';
 import { valueAt } from '../../support/value-at.ts';
 import { definitionsInAnswer } from './answers.ts';
 import { type Definitions, isGroup } from './definition.ts';
 import { fitTypes } from './fit-types.ts';
+import { isLargeData, refuseLargeData } from './large-yaml.ts';
 import type { Json } from './template.ts';
 
 /** A file as it was written, before handlebars is applied. */
@@ -39,17 +41,31 @@ const besideOther = /^\.[#_]/;
  */
 export async function readDefinitionFiles(paths: readonly string[]): Promise<DefinitionFile[]> {
   const read = paths.map(async (path) => {
-    const files = await Promise.all((await filesOf(path)).map(readDefinitionFile));
+    const texts = await Promise.all((await filesOf(path)).map(readText));
+    const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
+    // Among other files, one that isn't meant as a definition is only left out.
+    const [only, another] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
+    if (only?.isYaml && !another) refuseLargeData(only.text, only.path);
+    const files = await Promise.all(worthParsing.map(parseFile));
     const definitions = files.filter(({ document }) => isMeantAsDefinition(document));
     return definitions.length > 0 ? definitions : files;
   });
   return (await Promise.all(read)).flat();
 }
 
-async function readDefinitionFile(file: string): Promise<DefinitionFile> {
-  const path = isOpenPipe(file) ? nameOfPipe(file) : file;
-  const { text, document } = await parseFile(file, path);
-  return { path, document, placeOf: placesIn(text) };
+interface DefinitionText {
+  /** For a pipe, its name in messages. */
+  path: string;
+  text: string;
+  isYaml: boolean;
+}
+
+/** To find a line and column, a file is parsed again, which beyond this many characters takes seconds. */
+const mostLocated = 1 << 20;
+
+async function parseFile({ path, text, isYaml }: DefinitionText): Promise<DefinitionFile> {
+  const document = isYaml ? await parseYaml(text, path) : parseJson(text, path);
+  return { path, document, ...(text.length <= mostLocated && { placeOf: placesIn(text) }) };
 }
 
 /** Whether it is a definition or one with mistakes, such as a missing id, and not a file like package.json. */
@@ -65,7 +81,7 @@ function placesIn(text: string): Definitions['placeOf'] {
   type Entry = { kind: 'apps' | 'groups'; place: (steps: readonly (string | number)[]) => TextPlace };
   let entries: Entry[] | undefined;
   const read = () =>
-    readYamlDocuments(text).values.flatMap(({ value, place }): Entry[] => {
+    atOnce(readYamlDocuments(text)).values.flatMap(({ value, place }): Entry[] => {
       const isAnswer = value !== null && typeof value === 'object' && !('id' in value);
       const outside = isAnswer ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
       const content = valueAt(value, outside);
@@ -110,7 +126,8 @@ async function filesOf(path: string): Promise<string[]> {
   }
 }
 
-async function parseFile(file: string, name: string): Promise<{ text: string; document: Json }> {
+async function readText(file: string): Promise<DefinitionText> {
+  const name = isOpenPipe(file) ? nameOfPipe(file) : file;
   let text: string;
   try {
     text = await readTextFile(file);
@@ -122,7 +139,7 @@ async function parseFile(file: string, name: string): Promise<{ text: string; do
   }
   const extension = extensionOf(file);
   const isYaml = yamlExtensions.has(extension) || (extension !== '.json' && !/^\s*[{[]/.test(text));
-  return { text, document: isYaml ? parseYaml(text, name) : parseJson(text, name) };
+  return { path: name, text, isYaml };
 }
 
 function parseJson(text: string, file: string): Json {
@@ -132,18 +149,17 @@ function parseJson(text: string, file: string): Json {
 }
 
 /** Several documents are read as one list. */
-function parseYaml(text: string, file: string): Json {
-  const { values, errors } = readYamlDocuments(text);
+async function parseYaml(text: string, file: string): Promise<Json> {
+  const { values, errors } = await inTurns(readYamlDocuments(text));
   const [first] = errors;
   if (first) throw notA('YAML', file, text, first, first.message);
-  const documents = values.map(({ value, written }) =>
+  const documents = values.map(({ value, written }) => {
+    const spelled = definitionsInAnswer(written as Json);
     // What needs no quotes in YAML may still be meant as text, such as a port in `env`.
-    fitTypes(definitionsInAnswer(value as Json), (misfit) =>
-      misfit.wanted === 'string' && misfit.value !== null
-        ? (valueAt(definitionsInAnswer(written as Json), misfit.path) as Json)
-        : misfit.value,
-    ),
-  );
+    return fitTypes(definitionsInAnswer(value as Json), (misfit) =>
+      misfit.wanted === 'string' && misfit.value !== null ? (valueAt(spelled, misfit.path) as Json) : misfit.value,
+    );
+  });
   return documents.length > 1 ? documents.flat() : (documents[0] ?? null);
 }
 

@@ -1,5 +1,6 @@
 import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
+import { jsonFault, jsonTooDeep } from '../../support/json-fault.ts';
 import { nearest } from '../../support/nearest.ts';
 import { fitTypes } from './fit-types.ts';
 import type { Json } from './template.ts';
@@ -87,5 +88,9 @@ function assign(
 }
 
 function parse(text: string): unknown {
+  if (jsonFault(text)?.what === jsonTooDeep)
+    throw new DevclusterError('usage', 'USAGE', `A value of --set can't be used: ${jsonTooDeep}`, {
+      hint: 'Give field=value, for instance env.COLOR=tomato.',
+    });
   return valueOr(() => JSON.parse(text), text);
 }

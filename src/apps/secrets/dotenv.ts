@@ -43,8 +43,10 @@ export function parseDotenv(
     let raw = rest.slice(1);
     let end = closing(raw, quote);
     while (end < 0 && i + 1 < lines.length) {
-      raw += `\n${lines[++i]}`;
-      end = closing(raw, quote);
+      const next = lines[++i]!;
+      const found = closing(next, quote);
+      if (found >= 0) end = raw.length + 1 + found;
+      raw += `\n${next}`;
     }
     if (end < 0) throw wrongLine(source, begun, `has no closing ${quote}`);
     if (!/^\s*(#.*)?$/.test(raw.slice(end + 1))) {

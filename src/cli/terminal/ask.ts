@@ -1,5 +1,6 @@
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { terminalText } from '../../support/terminal-text.ts';
+import { readPipe } from '../../support/text-file.ts';
 import type { CommandContext } from '../spec.ts';
 
 /** Whether there is a user to ask: both the questions and the answers need a terminal. */
@@ -50,11 +51,13 @@ export async function confirm(context: CommandContext, question: string, what: r
  * input.
  */
 export async function readHidden(context: CommandContext, message: string): Promise<Buffer> {
-  if (!process.stdin.isTTY) {
-    const chunks: Buffer[] = [];
-    for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
-    return Buffer.concat(chunks);
-  }
+  if (!process.stdin.isTTY)
+    return readPipe(process.stdin).catch((error: unknown) => {
+      throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read standard input: ${messageOf(error)}`, {
+        hint: 'Nothing was changed. Pipe in only the value: printf %s "$VALUE" | devcluster …',
+        cause: error,
+      });
+    });
   if (!canAsk(context))
     throw new DevclusterError('usage', 'NO_VALUE', 'There is no value on standard input', {
       hint: 'Pipe it in: printf %s "$VALUE" | devcluster …',

@@ -32,7 +32,8 @@ function endOfString(text: string, start: number): number {
 /** Parses a body. An empty or invalid one is refused with status 400. */
 export function* parseJson(text: string): InParts<Result<unknown>> {
   if (text.trim() === '') return { ok: false, problem: problems.emptyBody(endOfInput) };
-  if (isTooDeep(text)) return bad(400, { message: 'Invalid JSON', details: 'The document is nested too deeply' });
+  if (isTooDeep(text))
+    return bad(400, { message: 'Invalid JSON', details: `The document is nested deeper than ${maxDepth} levels` });
   yield;
   try {
     const json: unknown = JSON.parse(text);

@@ -1,0 +1,48 @@
+import { largeYaml, outlineYaml } from '../../config/yaml-outline.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { toDefinitions } from './definition.ts';
+
+/** Besides its id, a definition has one of these. `spec` is in a pod's status, and `version` restores an app. */
+const contents = ['cmd', 'args', 'container', 'containers', 'apps', 'pods', 'groups', 'spec', 'version'];
+/** An answer of Marathon has no id, but one of these. */
+const answers = ['app', 'apps'];
+/** Errors name the kind of file by these. */
+const otherFormats = ['services', 'apiVersion'];
+const wanted = ['id', ...contents, ...answers, ...otherFormats];
+
+const isNamed = (keys: ReadonlySet<string>) => keys.has('id') || answers.some((key) => keys.has(key));
+const mayDefine = (keys: ReadonlySet<string>) => (keys.has('id') ? contents : answers).some((key) => keys.has(key));
+
+/** Whether a YAML text is large and defines nothing, so that it needn't be parsed to be left out. */
+export function isLargeData(text: string): boolean {
+  if (text.length < largeYaml) return false;
+  let isEmpty = true;
+  for (const { keys } of outlineYaml(text, wanted)) {
+    if (mayDefine(keys)) return false;
+    isEmpty = false;
+  }
+  return !isEmpty;
+}
+
+/**
+ * Refuses a large YAML text whose outline shows that it isn't made of definitions, before the parser spends seconds on it.
+ * @throws DevclusterError usage / NOT_A_DEFINITION
+ */
+export function refuseLargeData(text: string, source: string): void {
+  if (text.length < largeYaml) return;
+  let count = 0;
+  let isData = true;
+  for (const { isItem, keys } of outlineYaml(text, wanted)) {
+    const place = ++count > 1 || isItem ? `${source}, entry ${count}` : source;
+    // It is refused in the same words as a small file with these keys.
+    if (!isNamed(keys)) toDefinitions(place, Object.fromEntries([...keys].map((key) => [key, null])));
+    isData &&= !mayDefine(keys);
+  }
+  if (count > 0 && isData)
+    throw new DevclusterError(
+      'usage',
+      'NOT_A_DEFINITION',
+      `${source} is not an app definition: nothing in it has "cmd", "args" or "container" beside its "id"`,
+      { hint: 'The smallest one is {"id": "/my-app", "cmd": "sleep 1000"}.' },
+    );
+}

@@ -1,0 +1,76 @@
+/**
+ * The outline of a YAML text, found without the parser, which takes a second and over 100 MB for each megabyte of data.
+ * It tells a large file that was named by mistake from one that is worth parsing.
+ */
+
+/** From this many characters on, a text is outlined before it is parsed. */
+export const largeYaml = 256 << 10;
+
+/** A document or, if that is a list, one of its items. */
+export interface OutlineEntry {
+  isItem: boolean;
+  /** Which of the wanted keys it has. It may have fewer, but no others. */
+  keys: ReadonlySet<string>;
+}
+
+const documentMarker = /(?:^|\n)(?:---|\.\.\.)(?=\s|$)/;
+/** The first line that is neither empty, a comment nor a directive. */
+const firstLine = /^([ \t]*)([^\s#%].*)/m;
+const simpleKey = /^(["']?)([^\s"'&*!?<{[\\][^"'\\]{0,1024}?)\1[ \t]{0,80}:(?:\s|$)/;
+const alias = /(?:^|[\s,[{])\*\S/;
+
+/** @param wanted the keys of interest, as plain words */
+export function* outlineYaml(text: string, wanted: readonly string[]): Generator<OutlineEntry> {
+  const words = new RegExp(`\\b(?:${wanted.join('|')})\\b`, 'g');
+  const hasAnchors = /(?:^|[\s,[{])&\S/.test(text);
+  const keysOf = (entry: string) => {
+    const keys = blockKeys(entry, wanted);
+    if (keys) return keys;
+    if (hasAnchors && alias.test(entry)) return new Set(wanted);
+    const mentioned = new Set<string>();
+    for (const [word] of entry.matchAll(words)) mentioned.add(word);
+    return mentioned;
+  };
+  for (const document of text.split(documentMarker)) {
+    const first = firstLine.exec(document);
+    if (!first) continue;
+    const [, indent = '', line = ''] = first;
+    if (!/^-(?:\s|$)/.test(line)) yield { isItem: false, keys: keysOf(document) };
+    else for (const item of itemsOf(document, first.index, indent)) yield { isItem: true, keys: keysOf(item) };
+  }
+}
+
+/** The items of the block list that begins at `start`, each with a space in place of its hyphen. */
+function* itemsOf(document: string, start: number, indent: string): Generator<string> {
+  const hyphen = new RegExp(`\\n {${indent.length}}-(?=\\s|$)`, 'g');
+  hyphen.lastIndex = start + indent.length + 1;
+  for (let isLast = false; !isLast; ) {
+    const from = hyphen.lastIndex;
+    const next = hyphen.exec(document);
+    isLast = next === null;
+    yield `${indent} ${document.slice(from, next?.index)}`;
+  }
+}
+
+/**
+ * The wanted keys of a block map: everything inside its values is indented further than they are.
+ * @returns undefined if only the parser can tell, as for flow style, tags and merge keys
+ */
+function blockKeys(entry: string, wanted: readonly string[]): Set<string> | undefined {
+  const keys = new Set<string>();
+  const first = firstLine.exec(entry);
+  if (!first) return keys;
+  const [, indent = '', content = ''] = first;
+  if (!simpleKey.test(content)) return /^\w/.test(content) && !/:(?:\s|$)/.test(content) ? keys : undefined;
+  for (let start = first.index, end = 0; end >= 0; start = end + 1) {
+    end = entry.indexOf('\n', start);
+    if (!entry.startsWith(indent, start) || entry[start + indent.length] === ' ') continue;
+    const line = entry.slice(start + indent.length, end < 0 ? undefined : end);
+    // The items of a list may be indented like the key above them.
+    if (/^(?:$|[\s#\]}]|-(?:\s|$))/.test(line)) continue;
+    const key = simpleKey.exec(line)?.[2];
+    if (key === undefined) return undefined;
+    if (wanted.includes(key)) keys.add(key);
+  }
+  return keys;
+}
