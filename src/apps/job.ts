@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient } from '../clients/mesos.ts';
+import { noAnswerWithin } from '../clients/timeout.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type TaskInfo,
   type TaskStatus,
 } from '../protocols/mesos/types.ts';
+import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { sleep } from '../support/retry.ts';
 import { untilAborted, withResolvers } from '../support/settle.ts';
@@ -66,7 +68,10 @@ const tellWithinMs = 15_000;
  *   missing / SERVICE_UNREACHABLE; the signal's reason, when the task has ended
  */
 export async function runJob(mesos: MesosClient, job: Job, options: JobOptions): Promise<JobEnd> {
-  const state = await mesos.state();
+  const deadline = performance.now() + options.placeWithinMs;
+  const late = () => noAnswerWithin('Mesos', options.placeWithinMs);
+  const askState = () => byDeadline(mesos.state(), deadline + graceMs, late);
+  const state = await askState();
   const nodes = roomOf(state.slaves);
   const tooLarge = lackOfRoom(
     job,
@@ -76,10 +81,12 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
   const running = startJob(mesos, job, userOf(state), options);
   const placed = new AbortController();
   const signal = AbortSignal.any([options.signal, placed.signal]);
+  let closeBy = deadline + 2 * graceMs;
   try {
-    const waiting = reportWhyItWaits(mesos, job, { ...options, signal });
+    const waiting = reportWhyItWaits(askState, job, { ...options, signal, deadline });
     const { taskId, host } = await Promise.race([running.started, waiting]);
     placed.abort();
+    closeBy = Number.POSITIVE_INFINITY;
     options.onStart?.(taskId, host);
     // The exit code is useful even if the output can't be read.
     const output = copyTaskOutput(mesos, taskId, running.ended, options.onOutput).catch((error: unknown) =>
@@ -93,7 +100,8 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     return { taskId, exitCode: exitCodeOf(end) };
   } finally {
     placed.abort();
-    await running.close();
+    // A master that doesn't answer removes the framework after its failover timeout.
+    await byDeadline(running.close(), closeBy, late).catch(() => {});
   }
 }
 
@@ -103,12 +111,15 @@ function userOf({ frameworks }: MasterState): string {
 }
 
 /** Never resolves. @throws DevclusterError JOB_NOT_PLACED when the time is up; the signal's reason */
-async function reportWhyItWaits(mesos: MesosClient, job: Amounts, options: JobOptions): Promise<never> {
-  const deadline = performance.now() + options.placeWithinMs;
+async function reportWhyItWaits(
+  askState: () => Promise<MasterState>,
+  job: Amounts,
+  { deadline, ...options }: JobOptions & { deadline: number },
+): Promise<never> {
   const reported = new Set<string>();
   for (;;) {
     await sleep(Math.min(lookAgainMs, Math.max(0, deadline - performance.now())), options.signal);
-    const nodes = await mesos.state().then(
+    const nodes = await askState().then(
       ({ slaves }) => roomOf(slaves),
       () => [],
     );

@@ -1,12 +1,13 @@
 import type { NodePlan } from '../plan/types.ts';
-import type { Runtime } from '../runtime/types.ts';
+import type { Runtime, UnitStatus } from '../runtime/types.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { inStep } from '../support/progress.ts';
 import { settleAll } from '../support/settle.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
 import { withClusterLock } from './lock.ts';
 import { findNode, findParts } from './parts.ts';
-import { startAndWait, timeLimit } from './readiness/wait.ts';
+import { holdTimeout } from './readiness/deadline.ts';
+import { startAndWait, timeLimit, type WaitOptions } from './readiness/wait.ts';
 import { type PlannedRecord, refuseOthersFolder } from './record.ts';
 import { repair } from './repair.ts';
 import { stopFirstRelease, stopNodes } from './stop-nodes.ts';
@@ -36,17 +37,20 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'start', options, async (found) => {
-    const cluster = await repair(context, found);
-    await startParts(context, cluster, await withFirstRelease(context, cluster, options));
+    const cluster = withTimeout(await repair(context, found), options);
+    const statuses = await cluster.runtime.inspect(cluster.record.plan);
+    const wider = await withFirstRelease(context, cluster, statuses, options);
+    await startParts(context, cluster, wider, wider === options ? statuses : undefined);
     return inPhase(cluster.record, 'up', options);
   });
 }
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'restart', options, async (found) => {
-    const cluster = await repair(context, found);
-    const wider = await withFirstRelease(context, cluster, options);
-    await healNodes(cluster, wider);
+    const cluster = withTimeout(await repair(context, found), options);
+    const statuses = await cluster.runtime.inspect(cluster.record.plan);
+    const wider = await withFirstRelease(context, cluster, statuses, options);
+    await healNodes(cluster, statuses, wider);
     try {
       if (wider === options) await stopParts(context, cluster, options);
       await startParts(context, cluster, wider);
@@ -58,19 +62,30 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
   });
 }
 
+type TimedCluster = OpenCluster & Pick<WaitOptions, 'deadline'>;
+
+function withTimeout(cluster: OpenCluster, { timeoutSeconds }: LifecycleOptions): TimedCluster {
+  return { ...cluster, ...holdTimeout(cluster.runtime, timeoutSeconds) };
+}
+
 /** Widens the options to the whole cluster if all of its nodes had to be stopped for a start of any. */
 async function withFirstRelease(
   context: ClusterContext,
   { record, runtime }: OpenCluster,
+  statuses: readonly UnitStatus[],
   options: LifecycleOptions,
 ): Promise<LifecycleOptions> {
-  const stopped = await stopFirstRelease(context, runtime, record.plan, await runtime.inspect(record.plan));
+  const stopped = await stopFirstRelease(context, runtime, record.plan, statuses);
   return stopped ? { ...options, part: undefined } : options;
 }
 
 /** A node that starts without the others' network would wait for them in vain. */
-async function healNodes({ record: { plan }, runtime }: OpenCluster, { part }: LifecycleOptions): Promise<void> {
-  const cutOff = new Set((await runtime.inspect(plan)).flatMap(({ node, partitioned }) => (partitioned ? node : [])));
+async function healNodes(
+  { record: { plan }, runtime }: OpenCluster,
+  statuses: readonly UnitStatus[],
+  { part }: LifecycleOptions,
+): Promise<void> {
+  const cutOff = new Set(statuses.flatMap(({ node, partitioned }) => (partitioned ? node : [])));
   const nodes = new Set(findParts(plan, part).map(({ node }) => node));
   await settleAll(
     [...nodes].filter(({ name }) => cutOff.has(name)).map((node) => runtime.partition(plan, node, false)),
@@ -139,15 +154,17 @@ async function stopParts(
   });
 }
 
+/** @param known the units' present state; asking for it takes seconds if a node hangs */
 async function startParts(
   context: ClusterContext,
-  { record, runtime }: OpenCluster,
+  { record, runtime, deadline }: TimedCluster,
   options: LifecycleOptions,
+  known?: readonly UnitStatus[],
 ): Promise<void> {
   const { plan, config } = record;
   const parts = findParts(plan, options.part);
   const components = parts.flatMap(({ component }) => component ?? []);
-  const statuses = await runtime.inspect(plan);
+  const statuses = known ?? (await runtime.inspect(plan));
   for (const { node, component } of parts) {
     const paused = statuses.find((status) => status.node === node.name && status.state === 'paused');
     if (paused && component) throw pausedError(node);
@@ -159,6 +176,7 @@ async function startParts(
       nodes: parts.map(({ node }) => node),
       only: components.length > 0 ? components : undefined,
       timeoutSeconds: options.timeoutSeconds ?? timeLimit(config, plan),
+      deadline,
       serviceTimeoutSeconds: config.timeouts.service,
       progress: context.progress,
       signal: context.signal,

@@ -27,6 +27,8 @@ export interface LoadedConfig {
   raw: RawConfig;
   /** The settings of the cluster itself that came from variables and flags. */
   overrides: RawConfig;
+  /** `timeouts.up` if it came from --timeout or its variable. */
+  givenTimeout?: number | undefined;
 }
 
 /**
@@ -35,7 +37,8 @@ export interface LoadedConfig {
  */
 export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
   const file = await readFile(sources);
-  const { raw, mistakes, sources: overridden } = applyOverrides(file?.raw ?? {}, overridesOf(sources));
+  const overrides = overridesOf(sources);
+  const { raw, mistakes, sources: overridden } = applyOverrides(file?.raw ?? {}, overrides);
   const messages: { text: string; detail: object }[] = [
     ...(file?.mistakes ?? []).map((mistake) => ({
       text: `${mistake.file}:${mistake.line}: ${mistake.path ? `${mistake.path}: ` : ''}${mistake.message}`,
@@ -56,6 +59,7 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
     file: file?.path,
     raw,
     overrides: shaping(raw, overridden),
+    givenTimeout: overrides.some(({ path }) => path === 'timeouts.up') ? raw.timeouts?.up : undefined,
   };
 }
 

@@ -6,6 +6,7 @@ import type { Evidence } from '../apps/troubles/trouble.ts';
 import type { Endpoint } from '../clients/http.ts';
 import { createMarathonClient, type MarathonClient } from '../clients/marathon.ts';
 import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
+import { createSharedTimeout, type SharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { clientsOf } from '../cluster/clients.ts';
 import type { OpenCluster } from '../cluster/context.ts';
 import { askLostNodes } from '../cluster/status.ts';
@@ -32,6 +33,8 @@ export interface Destination {
   secretSources?: (() => Promise<SecretSources>) | undefined;
   /** Whether changes affect people besides this machine's users. */
   remote: boolean;
+  /** Limits the requests that prepare a deployment, see `withTimeout`. */
+  timeout?: SharedTimeout;
 }
 
 export type ClusterDestination = Destination & Required<Pick<Destination, 'cluster'>>;
@@ -54,6 +57,14 @@ export function clusterApps(
     secretSources,
     remote: false,
   };
+}
+
+/** Makes the requests before a deployment count towards its timeout. */
+export function withTimeout(destination: Destination, seconds: number | undefined): Destination {
+  if (seconds === undefined) return destination;
+  const timeout = createSharedTimeout(seconds * 1000);
+  const marathon = withSharedTimeout(destination.marathon, timeout);
+  return { ...destination, marathon, mesos: () => timeout.within(destination.mesos), timeout };
 }
 
 /** What is known about the nodes and tasks there. */

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Force } from '../clients/marathon.ts';
+import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { chooseRuntimeAndEngine } from '../cluster/choose.ts';
 import { createClusterContext } from '../cluster/context.ts';
 import { undoUp } from '../cluster/undo-up.ts';
@@ -79,7 +80,9 @@ async function deploySamples(
   const { record, existing, outcome } = result;
   // The samples are known to stay up, and the user is waiting for `up`.
   const options = { ...configuredTimeout(record.config), stayUpMs: 0 };
-  const repair = existing === 'nothing' ? undefined : await repairOfSamples(marathon, record);
+  const timeout = createSharedTimeout((record.config.timeouts.up - result.seconds) * 1000);
+  const repair =
+    existing === 'nothing' ? undefined : await repairOfSamples(withSharedTimeout(marathon, timeout), record);
   const deployed = repair ? [await runDeployment(context, destination, repair, options)] : [];
   if (!record.config.samples || outcome !== 'created') return deployed;
   const missing = forApps.filter((component) => !componentsIn(record.plan).includes(component));

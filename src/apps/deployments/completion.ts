@@ -1,8 +1,10 @@
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { noAnswerWithin } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { DeploymentInfo, DeploymentResult } from '../../protocols/marathon/types.ts';
+import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { ifFound } from '../../support/errors.ts';
 import { retry } from '../../support/retry.ts';
 import { hasOldTasks } from '../troubles/cause.ts';
@@ -21,9 +23,9 @@ export async function deployCompletely(
   change: Change,
   options: DeployOptions & { proof: Proof },
 ): Promise<DeploymentOutcome> {
-  const { proof, timeoutMs, onProgress } = options;
-  const deadline = performance.now() + timeoutMs;
-  const earlier = (await client.deployments()).map(appsOf);
+  const { proof, timeoutMs, deadline = performance.now() + timeoutMs, onProgress } = options;
+  const late = () => noAnswerWithin('Marathon', timeoutMs);
+  const earlier = (await byDeadline(client.deployments(), deadline + graceMs, late)).map(appsOf);
   const complete = async (end: DeploymentEnd): Promise<DeploymentEnd> => {
     const { apps } = end;
     const cancelled = earlier.filter((others) => others.some((id) => apps.includes(id)));
@@ -33,18 +35,14 @@ export async function deployCompletely(
     const waiting = { timeoutMs: deadline - performance.now(), retryable: isUnreachable };
     for (const [id, restart] of await retry(() => cutShort(client, isOurs), waiting)) {
       onProgress(`${id}: its upgrade was cancelled, and begins again`);
-      const rest = {
-        ...options,
-        proof: { ...proof, apps: [id] },
-        timeoutMs: Math.max(0, deadline - performance.now()),
-      };
+      const rest = { ...options, proof: { ...proof, apps: [id] }, deadline };
       const { state, reason = '' } = await deployAndWait(client, () => submit(restart), rest);
       all.add(id);
       if (state === 'failed') return { state, apps: [...all], reason };
     }
     return { ...end, apps: [...all] };
   };
-  return deployAndWait(client, () => submit(change), { ...options, complete });
+  return deployAndWait(client, () => submit(change), { ...options, deadline, complete });
 }
 
 const appsOf = ({ affectedApps, affectedPods = [] }: DeploymentInfo) => [...affectedApps, ...affectedPods];

@@ -1,7 +1,9 @@
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { changeUnansweredWithin, noAnswerWithin } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { retry } from '../../support/retry.ts';
 import { untilAborted } from '../../support/settle.ts';
@@ -37,6 +39,8 @@ export interface Proof {
 export interface DeployOptions {
   /** Milliseconds until the deployment counts as timed out; it isn't stopped. */
   timeoutMs: number;
+  /** When that time ends, by `performance.now()`, if it has begun earlier. */
+  deadline?: number;
   /** What sets the timeout, for the hint when it has passed. Default: `--timeout`. */
   timeoutSetting?: string | undefined;
   /** Without it, Marathon's own report of the deployment is enough. */
@@ -94,12 +98,15 @@ export async function deployAndWait(
   const ended = new AbortController();
   const signal = options.signal ? AbortSignal.any([ended.signal, options.signal]) : ended.signal;
   const watch = watchEvents(client, signal);
+  const { timeoutMs, deadline = started + timeoutMs } = options;
+  const inTime = <T>(promise: Promise<T>, late = () => noAnswerWithin('Marathon', timeoutMs)) =>
+    byDeadline(untilAborted(promise, signal), deadline + graceMs, late);
   try {
-    await untilAborted(watch.attached, signal);
-    const result = await untilAborted(change(), signal);
-    const timeoutMs = started + options.timeoutMs - performance.now();
+    await inTime(watch.attached);
+    const result = await inTime(change(), () => changeUnansweredWithin(timeoutMs));
+    const waiting = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
     // The change may have been the last thing that this leader did.
-    const deployments = await retry(client.deployments, { timeoutMs, signal, retryable: isUnreachable });
+    const deployments = await inTime(retry(client.deployments, waiting));
     const plan = deployments.find(({ id }) => id === result.deploymentId);
     const affected = [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
     const roots = options.proof?.apps ?? [];
@@ -111,9 +118,9 @@ export async function deployAndWait(
       options.onInstance ?? (() => {}),
       options.proof?.evidence.nodeAt,
     );
-    const deadline = started + options.timeoutMs;
-    const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options };
-    const end = await untilAborted(awaitProof(wait, signal), signal);
+    const last = { troubles: [], isAnswered: true };
+    const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options, last };
+    const end = await inTime(awaitProof(wait, signal), () => failure('DEPLOYMENT_TIMEOUT', wait));
     const seconds = Math.round((performance.now() - started) / 10) / 100;
     const { failedTask } = course;
     return { id: result.deploymentId, version: result.version, seconds, ...end, ...(failedTask ? { failedTask } : {}) };
@@ -132,6 +139,8 @@ interface Wait {
   /** By `performance.now()`. */
   deadline: number;
   options: DeployOptions;
+  /** The reasons that were found last, and whether Marathon has answered the latest request for them. */
+  last: { troubles: Trouble[]; isAnswered: boolean };
 }
 
 async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEnd> {
@@ -169,26 +178,24 @@ interface Sight {
 
 /** Checks the apps, reports new reasons why they don't run, and throws if waiting longer won't help. */
 function createLook(wait: Wait): () => Promise<Sight> {
-  const { client, result, affected, isOurs, course, deadline, options } = wait;
+  const { client, result, isOurs, course, deadline, options, last } = wait;
   // Crashes before the change don't tell whether the apps run now.
   const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => course.endOf };
   const reported = new Set<string>();
-  let troubles: Trouble[] = [];
-  const fail = (code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT', isAlone = false) => {
-    const { deploymentId: deployment, version } = result;
-    const { failedTask } = course;
-    return failure(code, { deployment, version, apps: affected, troubles, failedTask }, options, isAlone);
-  };
   const isFatal = ({ hopeless, kind }: Trouble) => hopeless && !(kind === 'ended' && options.proof?.mayEnd);
   return async () => {
+    last.isAnswered = false;
     // Marathon may be without a leader for a moment.
     const answers = await askMarathon(client).catch(() => undefined);
+    last.isAnswered = answers !== undefined;
     const apps = answers?.apps.filter(({ id }) => isOurs(id)) ?? [];
     const pods = answers?.pods.filter(({ id }) => isOurs(id)) ?? [];
-    if (answers) troubles = await findTroubles({ ...answers, apps, pods }, evidence);
+    if (answers) last.troubles = await findTroubles({ ...answers, apps, pods }, evidence);
+    const { troubles } = last;
     // An app that is still starting may be what the others need.
-    if (troubles.some(isFatal) && !troubles.some(({ kind }) => kind === 'starting')) throw fail('DEPLOYMENT_FAILED');
-    if (performance.now() >= deadline) throw fail('DEPLOYMENT_TIMEOUT', answers === undefined);
+    if (troubles.some(isFatal) && !troubles.some(({ kind }) => kind === 'starting'))
+      throw failure('DEPLOYMENT_FAILED', wait);
+    if (performance.now() >= deadline) throw failure('DEPLOYMENT_TIMEOUT', wait);
     for (const trouble of troubles) {
       const { app, kind, sentence } = trouble;
       const once = `${app} ${kind} ${kind === 'ended' ? trouble.taskId : ''}`;
@@ -228,14 +235,18 @@ function endBySight(
   return { apps: [...affected], state: 'success', ...(removed.length > 0 && { removed: [...removed] }) };
 }
 
-/** @param isAlone whether no Marathon answers */
 function failure(
   code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
-  details: FailedDeployment,
-  { timeoutMs, timeoutSetting = '--timeout', proof }: DeployOptions,
-  isAlone: boolean,
+  { result, affected: apps, course: { failedTask }, last: { troubles, isAnswered }, options }: Wait,
 ): DevclusterError {
-  const { apps, troubles, failedTask } = details;
+  const { timeoutMs, timeoutSetting = '--timeout', proof } = options;
+  const details: FailedDeployment = {
+    deployment: result.deploymentId,
+    version: result.version,
+    apps,
+    troubles,
+    failedTask,
+  };
   const names = (apps.length > 0 ? apps : (proof?.apps ?? [])).join(', ');
   const what = code === 'DEPLOYMENT_TIMEOUT' ? `is not done after ${Math.round(timeoutMs / 100) / 10} s` : 'fails';
   const lines = troubles.flatMap((trouble) => [
@@ -250,7 +261,7 @@ function failure(
   return new DevclusterError('deployment', code, message, {
     hint:
       code === 'DEPLOYMENT_TIMEOUT'
-        ? isAlone
+        ? !isAnswered
           ? 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.'
           : `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
         : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'

@@ -1,6 +1,6 @@
 import { appsOfGroup } from '../../apps/definitions/definition.ts';
 import { samplesGroup } from '../../apps/definitions/samples.ts';
-import { clusterApps } from '../../operations/destination.ts';
+import { clusterApps, withTimeout } from '../../operations/destination.ts';
 import { samplesFor } from '../../operations/samples.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/deploying.ts';
@@ -10,8 +10,8 @@ import { formatTable } from '../terminal/table.ts';
 /** `samples [list|deploy|remove]`. */
 export async function run(context: Context<'samples'>): Promise<number> {
   const cluster = await openCluster(context);
-  const { marathon } = cluster;
-  const destination = clusterApps(context, cluster);
+  const destination = withTimeout(clusterApps(context, cluster), context.options.timeout);
+  const { marathon } = destination;
   const { action } = context.arguments;
   if (action === 'remove') {
     const change = () => marathon.removeGroup(samplesGroup, { force: true });

@@ -8,6 +8,7 @@ import { bringUp } from '../../operations/up.ts';
 import { componentsIn, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { componentTable, forApps } from '../../protocols/components.ts';
+import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { trace } from '../../support/trace.ts';
 import type { Context } from '../commands.ts';
@@ -37,11 +38,13 @@ export async function run(context: Context<'up'>): Promise<number> {
 }
 
 /** Why apps that the cluster had before don't run. While none waits for a launch, this takes one request. */
-async function waitingApps({ record: { plan }, outcome }: UpResult): Promise<Trouble[]> {
+async function waitingApps({ record: { plan, config }, outcome, seconds }: UpResult): Promise<Trouble[]> {
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
   const { marathon, mesos } = clientsOf(plan);
-  const queue = await marathon.queue().catch(() => []);
-  const troubles = queue.length > 0 ? await askTroubles(marathon, mesos, plan).catch(() => []) : [];
+  const asking = marathon.queue().then((queue) => (queue.length > 0 ? askTroubles(marathon, mesos, plan) : []));
+  const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds) * 1000);
+  // The cluster is ready without this.
+  const troubles = await byDeadline(asking, deadline, () => new Error('no answer')).catch(() => []);
   // On nodes that have just started, all apps are starting.
   return troubles.filter(({ kind }) => kind !== 'starting' || outcome === 'unchanged');
 }

@@ -9,7 +9,7 @@ import {
   targetsFile,
 } from '../../apps/targets.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { clusterApps, type Destination, openTarget } from '../../operations/destination.ts';
+import { clusterApps, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
 import { readConfiguration } from '../configuration.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
@@ -21,7 +21,15 @@ type TargetContext = CommandContext<{ target?: string }>;
  * Opens the place from --target, DEVCLUSTER_TARGET or the selected target, in this order; otherwise, and always with
  * -c, the cluster.
  */
-export async function openApps(context: TargetContext): Promise<Destination> {
+export async function openApps(
+  context: CommandContext<{ target?: string; timeout?: number; watch?: boolean }>,
+): Promise<Destination> {
+  const { timeout, watch } = context.options;
+  // A command that watches goes on asking between its deployments.
+  return withTimeout(await openPlace(context), watch ? undefined : timeout);
+}
+
+async function openPlace(context: TargetContext): Promise<Destination> {
   const target = await chosenTarget(context);
   if (target) return openTarget(context, target);
   const cluster = await openCluster(context);

@@ -21,10 +21,12 @@ export function startLimits(wait: Wait): void {
       : pending.filter(({ service }) => !pending.some((other) => service.after.includes(other.service.component)));
     for (const check of counted) check.waitedMs += elapsedMs;
     const late = counted.find((check) => check.waitedMs >= limitOf(wait, check) * 1000);
-    const check = late ?? (totalMs >= options.timeoutSeconds * 1000 ? pending[0] : undefined);
+    const { deadline, timeoutSeconds } = options;
+    const isOver = deadline === undefined ? totalMs >= timeoutSeconds * 1000 : performance.now() >= deadline;
+    const check = late ?? (isOver ? pending[0] : undefined);
     const limit = late
       ? ({ of: 'service', seconds: limitOf(wait, late) } as const)
-      : ({ of: 'all', seconds: options.timeoutSeconds } as const);
+      : ({ of: 'all', seconds: timeoutSeconds } as const);
     if (check) fail(wait, { node: check.node.name, component: check.service.component, reason: check.reason, limit });
     else reportSlow(wait, counted, elapsedMs);
   }, tickMs);

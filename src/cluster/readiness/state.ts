@@ -12,6 +12,8 @@ export interface ReadinessOptions {
   only?: readonly Component[] | undefined;
   /** The limit for everything. */
   timeoutSeconds: number;
+  /** When that limit ends, by `performance.now()`. Without it, time counts less on a busy machine. */
+  deadline?: number | undefined;
   /** The limit for one service, from the moment when its dependencies are ready. */
   serviceTimeoutSeconds: number;
   progress: Progress;

@@ -5,6 +5,7 @@ import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { contention, describeContention } from '../../support/contention.ts';
+import { byDeadline } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { settleAll } from '../../support/settle.ts';
 import { findFullDisk } from '../full-disk.ts';
@@ -21,6 +22,9 @@ const logLines = 15;
 
 /** How many are read to find them: a crashing program may write its stack trace after the reason. */
 const readLines = 100;
+
+/** How long after a deadline the runtime may take to report that Docker is gone. */
+const inspectMs = 1000;
 
 /** The limit in seconds for a whole start: the configured one; by default, longer with programs that start slowly. */
 export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): number {
@@ -66,7 +70,10 @@ async function toError(options: WaitOptions, failure: ReadinessFailure): Promise
   const { component, reason, pending, limit } = failure;
   const where = component ? `${failure.node}/${component}` : failure.node;
   // If the engine is gone nothing runs, and no service is at fault.
-  const lost = await runtime.inspect(plan).catch((error: unknown) => error);
+  const askUntil = (options.deadline ?? Number.POSITIVE_INFINITY) + inspectMs;
+  const lost = await byDeadline(runtime.inspect(plan), askUntil, () => new Error('no answer')).catch(
+    (error: unknown) => error,
+  );
   if (lost instanceof DevclusterError && lost.code === 'NO_DOCKER') return lost;
   const node = plan.nodes.find(({ name }) => name === failure.node)!;
   const everything = await lastLines(options, { node, component });

@@ -4,7 +4,9 @@ import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
 import { removedBy } from '../../apps/deployments/plan-changes.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import { changeUnansweredWithin } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import type { Step } from '../../support/progress.ts';
 import type { OperationContext } from '../context.ts';
@@ -70,40 +72,53 @@ export async function runDeployment(
   const { marathon, own, cluster } = destination;
   const [step] = context.progress.steps([deployment.title]);
   const before = options.rollback ? await restorersOf(marathon) : undefined;
+  const timeoutMs = options.timeoutSeconds * 1000;
+  const deadline = performance.now() + Math.max(0, timeoutMs - (destination.timeout?.restart() ?? 0));
   const goesOn = `'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
   let submitted: string | undefined;
+  let hasFailed = false;
   const submit = async (one: Change) => {
     const result = await submitChange(one, own.isAbandoned, options.force === true);
     if (submitted) own.end(submitted);
     submitted = result.deploymentId;
     own.begin(submitted);
-    // The command may have been interrupted before Marathon answered.
-    if (context.signal.aborted) own.leave(submitted);
+    // The command may have been interrupted, or have timed out, before Marathon answered.
+    if (context.signal.aborted || hasFailed) own.leave(submitted);
     context.lastWords?.add(goesOn);
     return result;
   };
   let outcome: DeploymentOutcome;
   try {
     if (options.wait === false) {
-      const result = await submit(deployment.change);
+      const result = await byDeadline(submit(deployment.change), deadline + graceMs, () =>
+        changeUnansweredWithin(timeoutMs),
+      );
       step?.done('submitted');
       return result;
     }
-    outcome = await submitAndWait(context, destination, deployment, options, { submit, step });
+    outcome = await submitAndWait(context, destination, deployment, options, { submit, step, deadline });
   } catch (error) {
+    hasFailed = true;
     if (submitted) own.leave(submitted);
     step?.fail();
     if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
-    const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
+    const limits = { timeoutMs, stayUpMs: defaultStayUpMs };
     if (before) {
+      destination.timeout?.restart();
       const rolledBack = await rollBack(context, destination, error, before, limits);
       const { losses = [] } = deployment;
       if (losses.length === 0) throw rolledBack;
       const { withDataRestored } = await import('../trash/roll-back.ts');
       throw await withDataRestored(context, destination, rolledBack, { ...options, losses });
     }
-    throw cluster && !options.isLiteral ? await withStartAdvice(error, marathon, cluster.plan.runtime) : error;
+    if (!cluster || options.isLiteral) throw error;
+    throw await byDeadline(
+      withStartAdvice(error, marathon, cluster.plan.runtime),
+      performance.now() + graceMs,
+      () => error,
+    );
   } finally {
+    destination.timeout?.restart();
     context.lastWords?.delete(goesOn);
   }
   if (submitted) own.end(submitted);
@@ -119,11 +134,16 @@ async function submitAndWait(
   destination: Destination,
   { apps, change }: Deployment,
   { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances }: DeployOptions,
-  { submit, step }: { submit: (change: Change) => Promise<DeploymentResult>; step: Step | undefined },
+  {
+    submit,
+    step,
+    deadline,
+  }: { submit: (change: Change) => Promise<DeploymentResult>; step: Step | undefined; deadline: number },
 ): Promise<DeploymentOutcome> {
   let ended = false;
   const options: Parameters<typeof deployCompletely>[3] = {
     timeoutMs: timeoutSeconds * 1000,
+    deadline,
     timeoutSetting,
     signal: context.signal,
     proof: { apps, stayUpMs, mayEnd, evidence: evidenceAt(destination) },

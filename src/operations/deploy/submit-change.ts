@@ -1,5 +1,6 @@
 import { type Change, changeUnlocked } from '../../apps/deployments/unlocked-change.ts';
 import { isUnreachable, mayBeDone } from '../../clients/http.ts';
+import { mayBeStored } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
@@ -21,8 +22,7 @@ export async function submitChange(
   try {
     return await changeUnlocked(attempt, isAbandoned, force);
   } catch (error) {
-    const outcome = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
-    throw unanswered ? withOutcome(error, outcome, { unanswered }) : error;
+    throw unanswered ? withOutcome(error, mayBeStored, { unanswered }) : error;
   }
 }
 

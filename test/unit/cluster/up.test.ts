@@ -1,7 +1,7 @@
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { credentialsOf } from '../../../src/cluster/credentials.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
@@ -762,5 +762,36 @@ describe('the record', () => {
     await bringUp({ nodes: 1 });
     const text = await readFile(join(folder, 'devcluster', 'test', 'cluster.json'), 'utf8');
     expect(JSON.parse(text)).toMatchObject({ format: 1, id: expect.stringMatching(/^[0-9a-f-]{36}$/) });
+  });
+});
+
+describe('a timeout that the user gave', () => {
+  it('holds for `up` when a node does not answer and the command gets little CPU time', async () => {
+    await bringUp();
+    notReady.set('node-1/zookeeper', 'it does not answer in time');
+    const { probe } = context;
+    const now = performance.now.bind(performance);
+    let skippedMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+    context.probe = (...given) => {
+      skippedMs = 60_000;
+      return probe(...given);
+    };
+    try {
+      await expect(bringUp({ 'timeouts.up': 59 })).rejects.toThrow('in time, 59 s for everything');
+    } finally {
+      clock.mockRestore();
+    }
+  });
+
+  it('holds for `start` and `restart` when a node hangs', async () => {
+    await bringUp();
+    const options = { part: 'node-1/marathon', timeoutSeconds: 0.01, wait: false };
+    runtime.startService = () => new Promise(() => {});
+    await expect(start(context, 'test', options)).rejects.toMatchObject({ code: 'NOT_READY' });
+    runtime.stopService = () => new Promise(() => {});
+    await expect(restart(context, 'test', options)).rejects.toThrow(
+      'node-1 did not stop marathon within the timeout of 0.01 s',
+    );
   });
 });

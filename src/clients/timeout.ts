@@ -1,0 +1,83 @@
+import { byDeadline, graceMs } from '../support/deadline.ts';
+import { DevclusterError } from '../support/errors.ts';
+import type { MarathonClient } from './marathon.ts';
+
+/** The error for a service that hasn't answered when the user's timeout ends. */
+export function noAnswerWithin(service: string, timeoutMs: number): DevclusterError {
+  const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
+  return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
+    hint: 'Check that it runs, on a cluster with `devcluster status`, or allow more time.',
+  });
+}
+
+export const mayBeStored = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
+
+/** Like `noAnswerWithin`, for a change that was sent. */
+export function changeUnansweredWithin(timeoutMs: number): DevclusterError {
+  const { kind, code, message, hint } = noAnswerWithin('Marathon', timeoutMs);
+  return new DevclusterError(kind, code, `${message}\n${mayBeStored}`, { hint, details: { unanswered: true } });
+}
+
+/** One timeout for many requests. It only runs while an answer is awaited, so not during a prompt or a build. */
+export interface SharedTimeout {
+  /** @throws DevclusterError missing / SERVICE_UNREACHABLE when the time is used up */
+  within<T>(request: () => Promise<T>): Promise<T>;
+  /** Begins anew. @returns the milliseconds that were used */
+  restart(): number;
+}
+
+export function createSharedTimeout(timeoutMs: number): SharedTimeout {
+  let pending = 0;
+  let usedMs = 0;
+  let countedAt = 0;
+  const count = () => {
+    const now = performance.now();
+    if (pending > 0) usedMs += now - countedAt;
+    countedAt = now;
+  };
+  return {
+    async within(request) {
+      count();
+      pending++;
+      const deadline = countedAt + Math.max(timeoutMs, graceMs) - usedMs;
+      try {
+        return await byDeadline(request(), deadline, () => noAnswerWithin('Marathon', timeoutMs));
+      } finally {
+        count();
+        pending--;
+      }
+    },
+    restart() {
+      count();
+      const used = usedMs;
+      usedMs = 0;
+      return used;
+    },
+  };
+}
+
+const reads = [
+  'info',
+  'leader',
+  'apps',
+  'appsWithTasks',
+  'app',
+  'pods',
+  'group',
+  'tasks',
+  'podVersions',
+  'podVersion',
+  'versions',
+  'version',
+  'deployments',
+  'queue',
+] as const satisfies readonly (keyof MarathonClient)[];
+
+/** A client whose reads share the timeout. Changes are limited by their deployments. */
+export function withSharedTimeout(client: MarathonClient, timeout: SharedTimeout): MarathonClient {
+  const limited = reads.map((name) => {
+    const read: (...given: string[]) => Promise<unknown> = client[name];
+    return [name, (...given: string[]) => timeout.within(() => read(...given))];
+  });
+  return { ...client, ...Object.fromEntries(limited) };
+}

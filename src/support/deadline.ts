@@ -1,0 +1,17 @@
+/** How long a request that is under way when a timeout ends may still take, since its answer often names the cause. */
+export const graceMs = 2000;
+
+/** Node.js runs timers with a longer delay at once. */
+const longestDelayMs = 2 ** 31 - 1;
+
+/**
+ * Waits for a promise, but rejects with the error of `late` at the deadline. The work behind it isn't stopped.
+ * @param deadline by `performance.now()`
+ */
+export function byDeadline<T>(promise: Promise<T>, deadline: number, late: () => Error): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const delayMs = Math.min(Math.max(0, deadline - performance.now()), longestDelayMs);
+    const timer = setTimeout(() => reject(late()), delayMs);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
