@@ -13,7 +13,7 @@ import { type Agent, agentIdOf, sendToMaster } from './agent.ts';
 import { releaseCustom } from './executors/custom-executors.ts';
 import type { AgentFlags } from './flags.ts';
 import { journalPath, openJournal } from './journal.ts';
-import { measureResources } from './machine.ts';
+import { agentResources } from './machine.ts';
 import { totalWith } from './master/compatibility.ts';
 import { refuseIncompatible } from './master/registration.ts';
 import { createStatusUpdates } from './master/updates.ts';
@@ -38,7 +38,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
   const { clock, appClock = clock, log, openTaskPorts } = given;
   const startedAt = appClock.now();
   makeWorkDir(flags.workDir);
-  const resources = flags.resources ?? (await measureResources(flags.workDir));
+  const resources = await agentResources(flags);
   const journal = openJournal(journalPath(flags.workDir), log, flags.maxCompletedExecutors);
   scope.defer(() => journal.close());
   refuseIncompatible(flags, journal.records.agent, resources);

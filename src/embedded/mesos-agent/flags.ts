@@ -3,8 +3,8 @@ import { defaultBudgets } from '../../protocols/budgets.ts';
 import { parseAttributes } from '../../protocols/mesos/attributes.ts';
 import { flag, hidden, ignored, isOn, json, optional, readMesosFlags } from '../../protocols/mesos/flags.ts';
 import { parseZkUrl, type ZkUrl } from '../../protocols/mesos/leader.ts';
-import { addResources, parseResources } from '../../protocols/mesos/resources.ts';
-import type { DomainInfo, Resource } from '../../protocols/mesos/types.ts';
+import { parseResources } from '../../protocols/mesos/resources.ts';
+import type { DomainInfo } from '../../protocols/mesos/types.ts';
 import { readSettings } from '../../protocols/server-settings.ts';
 import { FlagError, parseDuration } from '../../support/flags.ts';
 import { parseContainerDns } from './docker/dns.ts';
@@ -46,7 +46,7 @@ const agentFlags = {
   secretsDir: hidden(optional('secrets_dir', String)),
 };
 
-/** Read after `default_role`. Undefined: they are to be measured. */
+/** Read after `default_role`. What they don't name is measured. */
 const resourceFlags = (role: string) => ({ resources: optional('resources', (text) => readResources(text, role)) });
 
 /** Only read if `containerizers` names Docker. */
@@ -111,6 +111,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     ...read(resourceFlags(defaultRole)),
     master,
     workDir,
+    defaultRole,
     advertiseIp: common.advertiseIp ?? common.ip,
     attributes: flags.attributes ?? [],
     executorShutdownGraceMs: shutdownGrace.ms,
@@ -167,11 +168,10 @@ function readContainerizers(text: string): string[] {
   return names;
 }
 
-function readResources(text: string, defaultRole: string): Resource[] {
-  const resources = parseResources(text, defaultRole);
-  // The real agent adds measured values for resources that aren't named; frameworks can't do without ports.
-  const has = (name: string) => resources.some((resource) => resource.name === name);
-  return has('ports') ? resources : addResources(resources, parseResources('ports:[31000-32000]', defaultRole));
+/** `names` includes those with an amount of 0, which `listed` leaves out. */
+function readResources(text: string, defaultRole: string) {
+  const name = text.trim().startsWith('[') ? /"name"\s*:\s*"(\w+)"/g : /(?:^|[;\n])\s*(\w+)\s*[(:]/g;
+  return { listed: parseResources(text, defaultRole), names: [...text.matchAll(name)].map(([, each]) => each) };
 }
 
 /** @throws FlagError */

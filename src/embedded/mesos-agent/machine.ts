@@ -1,16 +1,33 @@
 import { statfs } from 'node:fs/promises';
 import { availableParallelism, totalmem } from 'node:os';
-import { parseResources } from '../../protocols/mesos/resources.ts';
+import { addResources, parseResources } from '../../protocols/mesos/resources.ts';
 import type { Resource } from '../../protocols/mesos/types.ts';
+import type { AgentFlags } from './flags.ts';
 
 const mebi = 1024 * 1024;
+
+/** The resources of `--resources`, and measured ones for those that it doesn't name. */
+export async function agentResources({
+  resources,
+  defaultRole,
+  workDir,
+}: Pick<AgentFlags, 'resources' | 'defaultRole' | 'workDir'>): Promise<Resource[]> {
+  if (!resources) return measureResources(workDir);
+  const isMissing = (name: string) => !resources.names.includes(name);
+  if (!['cpus', 'mem', 'disk', 'ports'].some(isMissing)) return resources.listed;
+  const measured = await measureResources(workDir, defaultRole);
+  return addResources(
+    resources.listed,
+    measured.filter(({ name }) => isMissing(name)),
+  );
+}
 
 /**
  * The default resources without `--resources`: all CPUs, all memory except 1 GB, the disk of the work folder except 5
  * GB (half of each if there is less than twice that), and ports 31000 to 32000. Source: Containerizer::resources of
  * Apache Mesos.
  */
-export async function measureResources(workDir: string): Promise<Resource[]> {
+async function measureResources(workDir: string, role?: string): Promise<Resource[]> {
   const disk = await statfs(workDir).then(
     ({ bsize, blocks }) => (bsize * blocks) / mebi,
     () => 10240,
@@ -19,5 +36,6 @@ export async function measureResources(workDir: string): Promise<Resource[]> {
   const most = (total: number, kept: number) => Math.floor(total >= 2 * kept ? total - kept : total / 2);
   return parseResources(
     `cpus:${availableParallelism()};mem:${most(mem, 1024)};disk:${most(disk, 5 * 1024)};ports:[31000-32000]`,
+    role,
   );
 }

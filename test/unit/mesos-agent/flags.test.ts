@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseAgentFlags } from '../../../src/embedded/mesos-agent/flags.ts';
+import { agentResources } from '../../../src/embedded/mesos-agent/machine.ts';
 import { refuseChange, totalWith } from '../../../src/embedded/mesos-agent/master/compatibility.ts';
 import { refuseId } from '../../../src/embedded/mesos-agent/sandbox/folders.ts';
 import { maxAge } from '../../../src/embedded/mesos-agent/sandbox/gc.ts';
@@ -41,9 +42,19 @@ describe('flags', () => {
     expect(JSON.stringify(shown)).not.toMatch(/"\/s"|"\/c"/);
   });
 
-  test('add ports where resources name none', () => {
-    const { resources } = parseAgentFlags([...least, '--resources=cpus:1;mem:10'], {});
-    expect(resources!.map(({ name }) => name).sort()).toEqual(['cpus', 'mem', 'ports']);
+  test.each([
+    ['ports(*):[31000-31999]', ['cpus', 'disk', 'mem', 'ports'], { ranges: { range: [{ begin: 31000, end: 31999 }] } }],
+    ['cpus:1.5;mem:10', ['cpus', 'disk', 'mem', 'ports'], { name: 'cpus', scalar: { value: 1.5 } }],
+    ['disk:0; cpus:1', ['cpus', 'mem', 'ports'], { ranges: { range: [{ begin: 31000, end: 32000 }] } }],
+    [
+      '[{"name":"mem","type":"SCALAR","scalar":{"value":7}}]',
+      ['cpus', 'disk', 'mem', 'ports'],
+      { scalar: { value: 7 } },
+    ],
+  ])('measure the resources that %s does not name', async (text, names, one) => {
+    const resources = await agentResources(parseAgentFlags(least, { MESOS_RESOURCES: text }));
+    expect(resources.map(({ name }) => name).sort()).toEqual(names);
+    expect(resources).toContainEqual(expect.objectContaining(one));
   });
 
   test.each([
