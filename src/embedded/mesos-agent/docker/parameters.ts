@@ -86,7 +86,7 @@ const toMap =
   };
 /** The same for members of the request itself. */
 const ownText =
-  (key: 'Domainname' | 'Hostname' | 'MacAddress' | 'StopSignal' | 'User' | 'WorkingDir'): Apply =>
+  (key: 'Domainname' | 'Hostname' | 'StopSignal' | 'User' | 'WorkingDir'): Apply =>
   (request, value) => {
     request[key] = value;
   };
@@ -186,7 +186,11 @@ const options: Readonly<Record<string, Apply>> = {
       Config: { ...HostConfig.LogConfig?.Config, [name]: text },
     };
   },
-  'mac-address': ownText('MacAddress'),
+  'mac-address': (request, value) => {
+    // Before API 1.44 Docker reads only the first, and from 1.52 on only the second.
+    request.MacAddress = value;
+    endpointOf(request).MacAddress = value;
+  },
   memory: toSize('Memory'),
   m: toSize('Memory'),
   'memory-reservation': toSize('MemoryReservation'),

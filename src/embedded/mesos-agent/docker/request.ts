@@ -22,6 +22,7 @@ export interface ContainerRequest {
 
 interface EndpointConfig {
   Aliases?: string[];
+  MacAddress?: string;
   IPAMConfig?: { IPv4Address?: string };
 }
 

@@ -63,8 +63,10 @@ export function taskContainer(task: TaskInfo, context: TaskContainerContext): Ta
     },
   };
   if (container.hostname !== undefined) {
-    if (network.kind === 'HOST') throw new RequestError('Unable to set hostname with host network mode');
-    request.Hostname = container.hostname;
+    if (network.kind === 'HOST' && declaredMode(container) === 'HOST')
+      throw new RequestError('Unable to set hostname with host network mode');
+    // Docker refuses a host name for a container that has another one's network.
+    if (!network.mode.startsWith('container:')) request.Hostname = container.hostname;
   }
   if (context.placement.nodeContainer === undefined) publish(request, forwards, context.ip);
   applyParameters(request, docker.parameters ?? [], reservedLabels);
@@ -145,10 +147,17 @@ function dockerVolume({ source }: Volume): { name: string; driver?: string } | u
   return source.docker_volume as { name: string; driver?: string } | undefined;
 }
 
-function forwardsOf(task: TaskInfo, { docker }: ContainerInfo, network: ContainerNetwork): Forward[] {
-  const mappings = docker?.port_mappings ?? [];
+/** Mesos checks a container against this mode, whatever network a parameter names. */
+const declaredMode = ({ docker }: ContainerInfo) => docker?.network ?? 'HOST';
+
+function forwardsOf(task: TaskInfo, container: ContainerInfo, network: ContainerNetwork): Forward[] {
+  const mappings = container.docker?.port_mappings ?? [];
   if (mappings.length === 0) return [];
-  if (network.shared) throw new RequestError('Port mappings are only supported for bridge and user-defined networks');
+  if (network.shared) {
+    // `docker run` discards the published ports of such a container.
+    if (['BRIDGE', 'USER'].includes(declaredMode(container))) return [];
+    throw new RequestError('Port mappings are only supported for bridge and user-defined networks');
+  }
   const ranges = rangesOf(task.resources ?? [], 'ports');
   if (ranges.length === 0) throw new RequestError('Port mappings require port resources');
   return mappings.map(({ host_port, container_port, protocol = 'tcp' }) => {

@@ -196,6 +196,21 @@ describe('port mappings', () => {
     expect(forwards).toEqual([{ protocol: 'tcp', hostPort: 31001, containerPort: 80 }]);
   });
 
+  test.each([
+    ['net', 'host', onNode, 'container:devcluster-c-node-1'],
+    ['network', 'host', onEngine, 'host'],
+    ['net', 'none', onNode, 'none'],
+  ])('are discarded if the parameter %s=%s replaces the bridge', (key, value, context, mode) => {
+    const port_mappings = [{ host_port: 31001, container_port: 80 }];
+    const front = task(
+      { image: 'i', network: 'BRIDGE', port_mappings, parameters: [{ key, value }] },
+      { hostname: 'h' },
+    );
+    const { request, forwards } = taskContainer(front, context);
+    expect([request.HostConfig.NetworkMode, request.HostConfig.PortBindings, forwards]).toEqual([mode, undefined, []]);
+    expect(request.Hostname).toBe(mode.startsWith('container:') ? undefined : 'h');
+  });
+
   test('must be ports that the task was given, on a network of its own', () => {
     expect(() => taskContainer(mapped('BRIDGE', 31010), onNode)).toThrow('Port [31010] not included in resources');
     expect(() => taskContainer(mapped('HOST', 31001), onNode)).toThrow(
@@ -336,5 +351,14 @@ describe('parameters', () => {
   ])('--%s=%s is refused', (key, value, why) => {
     expect(() => withParameters([key, value])).toThrow(`Invalid Docker parameter '--${key}=${value}': `);
     expect(() => withParameters([key, value])).toThrow(why);
+  });
+});
+
+test('a MAC address is where old and new versions of Docker read it', () => {
+  const MacAddress = '02:42:ac:11:00:09';
+  const docker = task({ image: 'i', network: 'BRIDGE', parameters: [{ key: 'mac-address', value: MacAddress }] });
+  expect(taskContainer(docker, onNode).request).toMatchObject({
+    MacAddress,
+    NetworkingConfig: { EndpointsConfig: { 'devcluster-c': { MacAddress } } },
   });
 });
