@@ -110,5 +110,7 @@ function isHopeless(cause: Cause, endOf: EndOf | undefined): boolean {
     /^exited with 12[67]$/.test(cause.end) || cause.lines.some((line) => /^Failed to execute/.test(line));
   const noImage = /\bimage\b|\bpull\b/.test(cause.end) && /not found|unknown|does not exist|needs the/.test(cause.end);
   const noUser = /No such user/.test(cause.end);
-  return noProgram || noImage || noUser || (endOf ? crashesUpTo(cause.taskId, endOf) : cause.starts) >= hopelessCrashes;
+  const tooLong = /too long for the system/.test(cause.end);
+  if (noProgram || noImage || noUser || tooLong) return true;
+  return (endOf ? crashesUpTo(cause.taskId, endOf) : cause.starts) >= hopelessCrashes;
 }

@@ -8,6 +8,7 @@ import { writeFileAtomicSync } from '../../../support/files.ts';
 import { steadyPs } from '../../../support/ps.ts';
 import { retry } from '../../../support/retry.ts';
 import type { Environment } from '../tasks/environment.ts';
+import { describeTooLong } from '../tasks/size-limits.ts';
 
 /** The command of a task or an executor. */
 export interface LaunchSpec {
@@ -88,6 +89,8 @@ export function spawnWrapped(
       });
       if (child.pid === undefined) throw await new Promise<Error>((resolve) => child.once('error', resolve));
       return child;
+    } catch (error) {
+      throw systemCode(error) === 'E2BIG' ? new Error(describeTooLong(command, environment), { cause: error }) : error;
     } finally {
       if (open !== undefined) closeSync(open);
     }

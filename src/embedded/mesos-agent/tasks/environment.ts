@@ -3,6 +3,7 @@ import { allocationRole } from '../../../protocols/mesos/resources.ts';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
 import type { CommandInfo, Resource } from '../../../protocols/mesos/types.ts';
 import { isUnsearchable } from '../../../support/program-path.ts';
+import { refuseLongVariable } from './size-limits.ts';
 
 export type Environment = Record<string, string>;
 
@@ -109,6 +110,7 @@ export async function readVariables(command: CommandInfo | undefined, resolve: R
     }
     if (name === '' || /[=\0]/.test(name)) throw new Error(`'${name}' can't be the name of an environment variable`);
     if (text.includes('\0')) throw new Error(`Environment variable '${name}' contains a null byte`);
+    refuseLongVariable(name, text);
     variables[name] = text;
   }
   return variables;
