@@ -77,6 +77,14 @@ function refuseOtherEngines(record: ClusterRecord, config: ClusterConfig): void 
 /** An agent that offers less than before refuses to start, since its tasks may use all of it. */
 function refuseSmallerAgents(record: ClusterRecord, config: ClusterConfig): void {
   if (record.config.components['mesos-agent'].leftOut) return;
+  const port = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
+  if (port !== undefined)
+    throw conflict(
+      record.name,
+      `the fixed port ${port}`,
+      '`network.fixedPorts` lacks it, and agents keep their ports',
+      ' To keep the cluster, put the port back.',
+    );
   for (const had of record.config.nodes) {
     const node = config.nodes.find(({ name }) => name === had.name);
     if (!node) continue;

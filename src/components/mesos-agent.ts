@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
+import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { toVariables } from '../protocols/server-settings.ts';
 import { httpJson } from '../support/http-client.ts';
 import {
@@ -33,7 +34,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     `mem:${node.mem}`,
     `disk:${node.disk}`,
     ...(node.gpus > 0 ? [`gpus:${node.gpus}`] : []),
-    `ports:[${place.taskPorts.begin}-${place.taskPorts.end}]`,
+    `ports:${formatRanges(offeredPorts(context))}`,
   ];
   const attributes = { node: node.name, ...node.attributes };
   const resolves = !config.components['mesos-dns'].leftOut;
@@ -83,6 +84,13 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     url,
     probe: { url },
   });
+}
+
+/** Of nodes that share an address only the first offers the fixed ports, so that a task's port still tells its node. */
+function offeredPorts({ place, node, site, config }: ComponentContext) {
+  const isFirst = site.nodes.find(({ address }) => address === place.address)?.name === node.name;
+  const fixed = isFirst ? (config.network.fixedPorts ?? []) : [];
+  return mergeRanges([place.taskPorts, ...fixed.map((port) => ({ begin: port, end: port }))]);
 }
 
 /** Defaults are left out, so that the plan stays the same as that of releases without budgets. */

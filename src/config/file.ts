@@ -104,6 +104,7 @@ function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly 
   const { root } = checked;
   const path = [...above, ...issue.path.map((step) => (typeof step === 'number' ? step : String(step)))];
   const mistake = (message: string): KeyMistake[] => [{ path, message, key: false }];
+  const value = valueAt(root, path);
   switch (issue.code) {
     case 'unrecognized_keys': {
       const keys = keysAt(checked.schema, path);
@@ -114,10 +115,12 @@ function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly 
       });
     }
     case 'invalid_type':
-      return mistake(`must be ${article(issue.expected)}, not ${describe(valueAt(root, path))}`);
+      return mistake(`must be ${article(issue.expected)}, not ${describe(value)}${unquote(value, [issue.expected])}`);
     case 'invalid_value': {
-      const value = valueAt(root, path);
-      const meant = typeof value === 'string' ? nearest(value, issue.values.map(String)) : undefined;
+      if (typeof value === 'string' && issue.values.map(String).includes(value))
+        return mistake(`write ${value} without quotes`);
+      const words = issue.values.filter((allowed) => typeof allowed === 'string');
+      const meant = typeof value === 'string' ? nearest(value, words) : undefined;
       const advice = meant ? `; did you mean '${meant}'?` : '';
       return mistake(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
     }
@@ -131,11 +134,10 @@ function issueMistakes(issue: core.$ZodIssue, checked: Checked, above: readonly 
       const best = alternatives[fitting] ?? alternatives.toSorted?.((a, b) => deepest(b) - deepest(a))[0];
       if (fitting >= 0 && best?.length) return best;
       const expected = issue.errors.flatMap((issues) =>
-        issues.flatMap((inner) =>
-          inner.code === 'invalid_type' && inner.path.length === 0 ? [article(inner.expected)] : [],
-        ),
+        issues.flatMap((inner) => (inner.code === 'invalid_type' && inner.path.length === 0 ? [inner.expected] : [])),
       );
-      return mistake(`must be ${[...new Set(expected)].join(' or ')}, not ${describe(valueAt(root, path))}`);
+      const kinds = [...new Set(expected.map(article))].join(' or ');
+      return mistake(`must be ${kinds}, not ${describe(value)}${unquote(value, expected)}`);
     }
     case 'invalid_key':
       return issue.issues.flatMap((inner) => [
@@ -188,6 +190,14 @@ function article(type: string): string {
   if (type === 'int') return 'a whole number';
   if (type === 'null') return 'null';
   return type === 'boolean' ? 'true or false' : `a ${type}`;
+}
+
+/** The end of a message about text that would have an expected type without its quotes; otherwise ''. */
+function unquote(value: unknown, expected: readonly string[]): string {
+  if (typeof value !== 'string') return '';
+  const fits = (type: string) =>
+    type === 'boolean' ? /^(true|false)$/.test(value) : /^(number|int)$/.test(type) && /^\d+(\.\d+)?$/.test(value);
+  return expected.some(fits) ? `; write ${value} without quotes` : '';
 }
 
 function describe(value: unknown): string {

@@ -114,6 +114,14 @@ const reservedAttribute: Rule = (raw) =>
       )
     : [];
 
+const oneListOfPorts: Rule = (raw) => {
+  const { env = {}, flags = {} } = raw.components?.['mesos-agent'] || {};
+  const isReplaced = 'MESOS_RESOURCES' in env || 'resources' in flags || '--resources' in flags;
+  const message =
+    'fixedPorts has no effect, since the settings of mesos-agent replace its resources; add the ports there';
+  return isReplaced && raw.network?.fixedPorts?.length ? [{ path: ['network', 'fixedPorts'], message }] : [];
+};
+
 const rules: readonly Rule[] = [
   uniqueNodeNames,
   oddControlNodes,
@@ -122,6 +130,7 @@ const rules: readonly Rule[] = [
   nothingNeededIsLeftOut,
   processRunsNoImages,
   reservedAttribute,
+  oneListOfPorts,
 ];
 
 /** Checks rules that concern more than one key; `raw` has passed the schema. */

@@ -77,6 +77,7 @@ const component = () =>
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(port())]))),
+  'network.fixedPorts': z.array(port()),
   apps: z.array(z.string()),
   catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
   secrets: z.record(key(), z.union([z.strictObject({ file: z.string() }), z.strictObject({ env: z.string() })])),

@@ -171,6 +171,10 @@ export const settings = {
     default: [],
     description: "Where Mesos-DNS sends other names. Default: the system's resolvers",
   },
+  'network.fixedPorts': {
+    kind: 'structure',
+    description: 'Host ports that nodes offer besides their own ranges, for apps that require them',
+  },
   'network.credentials': {
     kind: 'boolean',
     default: false,

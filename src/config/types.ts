@@ -64,6 +64,8 @@ interface NetworkConfig {
   pages: readonly string[];
   /** Where Mesos-DNS forwards other names; empty: to the system's resolvers. */
   resolvers: readonly string[];
+  /** Host ports that nodes offer to tasks besides their own ranges. */
+  fixedPorts?: readonly number[] | undefined;
 }
 
 /** Seconds. */

@@ -1,4 +1,6 @@
-import type { ClusterPlan, NodePlan, NodeSite } from './types.ts';
+import { parseRanges } from '../protocols/mesos/ranges.ts';
+import { servicesOf } from './services.ts';
+import type { ClusterPlan, NodePlan, NodeSite, PortRange } from './types.ts';
 
 /** The host at which the laptop reaches task ports of a node in Docker; no two nodes have the same port numbers. */
 export function tasksAt({ published }: NodeSite): string {
@@ -22,6 +24,15 @@ export function nodeOfTask(
   [port = 0]: readonly number[],
 ): NodePlan | undefined {
   const there = nodes.filter(({ site }) => site.address === host);
-  const holds = ({ site: { taskPorts } }: NodePlan) => taskPorts.begin <= port && port <= taskPorts.end;
-  return there.length > 1 ? there.find(holds) : there[0];
+  return there.length > 1 ? there.find((node) => offersPort(node, port)) : there[0];
+}
+
+/** Whether a port is in the node's own range, or among the others that its agent is configured with. */
+export function offersPort(node: NodePlan, port: number): boolean {
+  const holds = ({ begin, end }: PortRange) => begin <= port && port <= end;
+  if (holds(node.site.taskPorts)) return true;
+  const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
+  const resources = agent?.args.find((arg) => arg.startsWith('--resources=')) ?? agent?.env.MESOS_RESOURCES ?? '';
+  const [, ranges = ''] = /\bports(?:\([^)]*\))?:\s*(\[[^\]]*\])/.exec(resources) ?? [];
+  return parseRanges(ranges)?.some(holds) ?? false;
 }

@@ -1,6 +1,6 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
-import { nodeOfTask, taskHost } from '../../plan/task-address.ts';
+import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { contention } from '../../support/contention.ts';
 import { systemCode } from '../../support/errors.ts';
@@ -74,8 +74,8 @@ export function evidenceOf(
 
 /** Whether no node has the host. At the address that all nodes may share, the task's port tells, if it has one. */
 function hasLeft({ nodes }: Nodes, host: string, [port]: readonly number[]): boolean {
-  const mayBeAt = ({ site: { address, taskPorts } }: Nodes['nodes'][number]) =>
-    address === host && (host !== '127.0.0.1' || !port || (taskPorts.begin <= port && port <= taskPorts.end));
+  const mayBeAt = (node: Nodes['nodes'][number]) =>
+    node.site.address === host && (host !== '127.0.0.1' || !port || offersPort(node, port));
   return !nodes.some(mayBeAt);
 }
 

@@ -6,6 +6,7 @@ import type { ClusterPlan, RuntimeKind } from '../../../src/plan/types.ts';
 function planOf(runtime: RuntimeKind, sites: readonly [address: string, published: string][]): ClusterPlan {
   const nodes = sites.map(([address, host], i) => ({
     name: `node-${i + 1}`,
+    units: [],
     site: {
       address,
       taskPorts: { begin: 100 * i + 100, end: 100 * i + 199 },

@@ -215,7 +215,7 @@ ports:
 
   it('lists the known keys when none is near', async () => {
     const [mistake] = await mistakesOf('network: { qqqqqqqq: 1 }\n');
-    expect(mistake).toContain('known keys: addresses, domain, resolvers, credentials, pages, share, subnet, publish');
+    expect(mistake).toContain('known keys: addresses, domain, resolvers, fixedPorts, credentials, pages, share, subnet, publish');
   });
 
   it('says where its syntax is wrong', async () => {
@@ -335,4 +335,18 @@ describe("the cluster's name alone", () => {
       message: expect.stringContaining('DEVCLUSTER_NAME'),
     });
   });
+});
+
+it.each([
+  ["version: '1'", 'version: write 1 without quotes'],
+  ['nodes: "3"', 'nodes: must be a number or a list, not "3"; write 3 without quotes'],
+  ["samples: 'false'", 'samples: must be true or false, not "false"; write false without quotes'],
+  ["version: '2'", 'version: must be 1'],
+])('says whether the quotes are the mistake in %s', async (text, message) => {
+  expect(await mistakesOf(text)).toEqual([`devcluster.yml:1: ${message}`]);
+});
+
+it("refuses fixed ports that the agents' own settings would drop", async () => {
+  const text = 'network: { fixedPorts: [31310] }\ncomponents: { mesos-agent: { env: { MESOS_RESOURCES: "cpus:1" } } }';
+  expect(await mistakesOf(text)).toEqual([expect.stringContaining('fixedPorts has no effect')]);
 });

@@ -3,6 +3,7 @@ import { applyDefaults } from '../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../src/config/types.ts';
 import { makePlan } from '../../../src/plan/plan.ts';
 import { servicesOf } from '../../../src/plan/services.ts';
+import { nodeOfTask } from '../../../src/plan/task-address.ts';
 import type { ClusterPlan, ServicePlan } from '../../../src/plan/types.ts';
 import type { Component } from '../../../src/protocols/components.ts';
 import { readSettings } from '../../../src/protocols/server-settings.ts';
@@ -226,5 +227,25 @@ describe('the real ZooKeeper as a local process', () => {
     const inContainers = makePlan({ config, site, runtime: 'docker', engine: 'embedded' });
     expect(inContainers.nodes[0]?.units.map(({ id }) => id)).toEqual(['node-1', 'node-1/zookeeper']);
     expect(service(inContainers, 'node-1', 'zookeeper').command).toBeUndefined();
+  });
+});
+
+describe('fixed ports', () => {
+  const config = applyDefaults({ network: { fixedPorts: [31310, 20005, 31311] } }, 'test');
+  const portsOf = (plan: ClusterPlan, node: string) =>
+    flag(service(plan, node, 'mesos-agent'), 'resources')?.split('ports:')[1];
+
+  it("are offered besides each node's own, without overlaps", () => {
+    const plan = makePlan({ config, site: makeSite(config), runtime: 'process', engine: 'embedded' });
+    expect(portsOf(plan, 'node-1')).toBe('[20000-20019, 31310-31311]');
+    expect(portsOf(plan, 'node-2')).toBe('[20005-20005, 20100-20119, 31310-31311]');
+  });
+
+  it('belong to the first of the nodes that share an address', () => {
+    const site = makeSite(config);
+    const nodes = site.nodes.map((node) => ({ ...node, address: '127.0.0.1' }));
+    const plan = makePlan({ config, site: { ...site, nodes }, runtime: 'process', engine: 'embedded' });
+    expect(portsOf(plan, 'node-2')).toBe('[20100-20119]');
+    expect(nodeOfTask(plan, '127.0.0.1', [31310])?.name).toBe('node-1');
   });
 });
