@@ -11,8 +11,16 @@ export interface Definitions {
    * The folder with the files that its apps may run: its own, or the working tree if they name files elsewhere in it.
    */
   sources?: string;
-  /** Finds a value in the file: the definition's position among `apps` or `groups`, and the steps from there. */
-  placeOf?: (kind: 'apps' | 'groups', index: number, steps: readonly (string | number)[]) => TextPlace | undefined;
+  /**
+   * Finds a value in the file: the definition's position among `apps` or `groups`, and the steps from there.
+   * @param part of the value; if the file has it as it is, the result is the place of its last character
+   */
+  placeOf?: (
+    kind: 'apps' | 'groups',
+    index: number,
+    steps: readonly (string | number)[],
+    part?: string,
+  ) => TextPlace | undefined;
   /** Includes pods; {@link isPod} tells them apart. */
   apps: AppInput[];
   groups: GroupInput[];

@@ -1,6 +1,7 @@
 import type { GroupInput } from '../../clients/marathon.ts';
 import {
   canonical,
+  isChildOf,
   isWithin,
   parentOf,
   parentsOf,
@@ -125,7 +126,9 @@ const dependenciesOf = (root: Partial<GroupInfo>, id: string) => findGroup(root,
  * @throws DevclusterError usage / DEFINED_APART
  */
 export function refusePartsOfGroups(definitions: readonly Definitions[]): void {
-  const all = definitions.flatMap(allApps);
+  const all = definitions.flatMap(({ apps, groups }) =>
+    allApps({ apps, groups: groups.map((group) => withoutMisplaced(group, rootPath)) }),
+  );
   for (const { source, groups } of definitions)
     for (const group of groups) {
       const id = canonical(group.id);
@@ -142,6 +145,15 @@ export function refusePartsOfGroups(definitions: readonly Definitions[]): void {
         },
       );
     }
+}
+
+/** Without members whose ids are outside their group: Marathon's rules refuse those, and name that cause. */
+function withoutMisplaced(group: GroupInput, base: string): GroupInput {
+  const id = canonical(group.id, base);
+  const own = (kind: 'apps' | 'pods' | 'groups') =>
+    ((group[kind] ?? []) as GroupInput[]).filter((member) => isChildOf(member.id, id));
+  const groups = own('groups').map((child) => withoutMisplaced(child, id));
+  return { id, apps: own('apps'), pods: own('pods'), groups } as GroupInput;
 }
 
 /** A group with these of the apps and pods that are in it. */

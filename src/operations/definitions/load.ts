@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { type Definitions, definedAgain, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../apps/definitions/files.ts';
+import { invisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
 import { refusePartsOfGroups } from '../../apps/definitions/together.ts';
 import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
@@ -84,8 +85,8 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   };
   const definitions = await fillIn(options.cluster);
   if (!lenient) refusePartsOfGroups(definitions);
-  for (const sentence of [...definedAgain(definitions), ...definitions.flatMap(unknownFields)])
-    context.progress.warn(sentence);
+  const oddities = definitions.flatMap((each) => [...unknownFields(each), ...invisibleCharacters(each)]);
+  for (const sentence of [...definedAgain(definitions), ...oddities]) context.progress.warn(sentence);
   return { definitions, images, fillIn };
 }
 

@@ -1,4 +1,5 @@
 import { allApps, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
+import { invisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import { usedSecrets } from '../../apps/definitions/secret-references.ts';
 import type { Json } from '../../apps/definitions/template.ts';
@@ -12,7 +13,7 @@ export function fromObjects(warn: (text: string) => void, objects: unknown, cont
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
   const definitions = toDefinitions('definition', document);
-  for (const sentence of unknownFields(definitions)) warn(sentence);
+  for (const sentence of [...unknownFields(definitions), ...invisibleCharacters(definitions)]) warn(sentence);
   if (!containers) refuseImages([definitions]);
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>
     usedSecrets(definition).map(({ key, source }) => [source, `/secrets/${key} of ${id}`] as const),

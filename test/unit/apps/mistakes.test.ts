@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../../src/apps/definitions/files.ts';
 import { refuseMistakes } from '../../../src/apps/definitions/mistakes.ts';
+import { refusePartsOfGroups } from '../../../src/apps/definitions/together.ts';
 import type { MarathonClient } from '../../../src/clients/marathon.ts';
 import { explainErrors } from '../../../src/protocols/marathon/definition/explain.ts';
 
@@ -35,6 +36,18 @@ async function refusal(files: Record<string, string>, client = marathon()): Prom
     (error: Error) => error.message.replaceAll(`${folder}/`, ''),
   );
 }
+
+it.each([
+  [{ id: '/shop/database', apps: [{ id: '/shop/db/mysql', cmd: 'x' }] }, '/groups(0)/apps(0)/id', '/shop/database'],
+  [{ id: '/shop/db:v1', apps: [{ id: '/shop/db/mysql', cmd: 'x' }] }, '/groups(0)/apps(0)/id', '/shop/db:v1'],
+  [{ id: 'a', groups: [{ id: '/shop/b', apps: [{ id: 'c', cmd: 'x' }] }] }, '/groups(0)/groups(0)/id', '/shop/a'],
+])('a member outside its group is refused as that: %j', async (inner, path, parent) => {
+  const definitions = [toDefinitions('group.json', { id: '/shop', groups: [inner] })];
+  refusePartsOfGroups(definitions);
+  await expect(refuseMistakes(marathon(), definitions)).rejects.toThrow(
+    `${path}: Identifier is not child of '${parent}'`,
+  );
+});
 
 it("an error's details have Marathon's own messages, and then their explanations", async () => {
   const refused = refuseMistakes(marathon(), [toDefinitions('app.json', { id: 'Inv', cpus: -1 })]);

@@ -1,0 +1,49 @@
+import type { Definitions } from './definition.ts';
+
+type Steps = readonly (string | number)[];
+
+/**
+ * Spaces other than the plain one, line separators, and format characters, with the word before them. Joiners belong to
+ * emoji and some scripts, so they only count after ASCII.
+ */
+const invisible = /[\w-]{0,20}((?! )\p{Z}|(?!\p{Join_C}|\p{EComp})\p{Cf}|(?<!\P{ASCII})\p{Join_C})/u;
+
+const names: Readonly<Record<string, string>> = {
+  '\u00a0': 'a no-break space',
+  '\u00ad': 'a soft hyphen',
+  '\u200b': 'a zero-width space',
+  '\u202f': 'a narrow no-break space',
+  '\ufeff': 'a byte order mark',
+};
+
+/** Warnings about the first character in each command that looks like a space or like nothing, as in copied text. */
+export function invisibleCharacters({ source, placeOf, ...definitions }: Definitions): string[] {
+  return (['apps', 'groups'] as const).flatMap((kind) =>
+    definitions[kind].flatMap((definition, index) =>
+      commandsIn(definition, []).flatMap(({ steps, text }) => {
+        const [found, character] = invisible.exec(text) ?? [];
+        if (character === undefined) return [];
+        const place = placeOf?.(kind, index, steps, found);
+        const where = place ? `${source}:${place.line}:${place.column}` : source;
+        const code = character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
+        const name = names[character] ?? 'an invisible character';
+        const field = steps.findLast((step) => commandFields.has(String(step)));
+        return [`${where}: ${field} has ${name} (U+${code}), which counts as part of a word`];
+      }),
+    ),
+  );
+}
+
+const commandFields = new Set(['cmd', 'args', 'command']);
+const aboveCommands = new Set(['apps', 'pods', 'groups', 'containers', 'exec', 'healthChecks', 'healthCheck', 'check']);
+
+/** The commands of apps, pods and their checks. */
+function commandsIn(value: unknown, steps: Steps, isCommand = false): { steps: Steps; text: string }[] {
+  if (typeof value === 'string') return isCommand ? [{ steps, text: value }] : [];
+  if (value === null || typeof value !== 'object') return [];
+  if (Array.isArray(value)) return value.flatMap((item, i) => commandsIn(item, [...steps, i], isCommand));
+  return Object.entries(value).flatMap(([key, member]) => {
+    const isPart = isCommand || commandFields.has(key);
+    return isPart || aboveCommands.has(key) ? commandsIn(member, [...steps, key], isPart) : [];
+  });
+}
