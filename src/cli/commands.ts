@@ -157,7 +157,7 @@ a killed node back.`,
     summary: 'look up a name in Mesos-DNS',
     arguments: [
       { name: 'name', summary: 'for instance web.shop.marathon.mesos', required: true },
-      { name: 'type', summary: 'A, AAAA, SRV, …; default: A' },
+      { name: 'type', summary: 'A, AAAA, SRV, …; default: SRV for names that begin with _, otherwise A' },
     ],
   },
   {

@@ -65,7 +65,8 @@ async function noSuchCluster(context: ClusterContext, name: string, isKept: bool
     others.length > 0
       ? `Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
       : 'Create it with `devcluster up`.';
-  return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', `There is no cluster '${name}'`, {
+  const message = isKept ? `The cluster '${name}' is down` : `There is no cluster '${name}'`;
+  return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', message, {
     hint: isKept ? `Its data is kept: \`devcluster up -c ${name}\` starts it with that.` : hint,
     details: { cluster: name, clusters },
   });

@@ -57,6 +57,8 @@ export type Endpoints = { readonly [Name in EndpointName]?: string };
 export interface StatusDocument {
   name: string;
   state: ClusterState;
+  /** Of an absent cluster: `down --keep-data` has kept its data. */
+  dataKept?: true | undefined;
   runtime?: RuntimeKind | undefined;
   engine?: Engine | 'mixed' | undefined;
   readyInSeconds?: number | undefined;
@@ -113,7 +115,8 @@ export async function clusterStatus(
   troubles?: Asked['troubles'],
 ): Promise<StatusDocument> {
   const record = await context.records.read(name);
-  if (!record?.plan || !record.site || record.phase === 'kept') return { name, state: 'absent', nodes: [] };
+  if (record?.phase === 'kept') return { name, state: 'absent', dataKept: true, nodes: [] };
+  if (!record?.plan || !record.site) return { name, state: 'absent', nodes: [] };
   // Read only once: it may be removed at any moment.
   const runtime = await context.runtime(record.runtime);
   return describe({ ...record, plan: record.plan, site: record.site }, runtime, { probe: context.probe, troubles });

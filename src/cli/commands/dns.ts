@@ -1,4 +1,5 @@
 import type { RecordType } from 'dns-packet';
+import type { DnsReply } from '../../clients/dns.ts';
 import { explainFailure, lookUp } from '../../cluster/look-up.ts';
 import { ownAddressTowards } from '../../cluster/own-address.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
@@ -24,7 +25,7 @@ const types: readonly RecordType[] = [
 export async function run(context: Context<'dns'>): Promise<number> {
   const { plan, site } = await openCluster(context);
   const name = context.arguments.name.replace(/\.$/, '');
-  const asked = (context.arguments.type ?? 'A').toUpperCase();
+  const asked = (context.arguments.type ?? defaultType(name)).toUpperCase();
   const type = types.find((known) => known === asked);
   if (!type)
     throw new DevclusterError('usage', 'USAGE', `'${asked}' is not a DNS record type`, {
@@ -35,20 +36,35 @@ export async function run(context: Context<'dns'>): Promise<number> {
       hint: 'For instance: devcluster dns web.shop.samples.marathon.mesos',
     });
   const reply = await lookUp({ plan, site }, name, type);
-  const rows = [...reply.answers, ...reply.authorities].map((answer) => [
-    answer.name,
-    'ttl' in answer ? String(answer.ttl ?? 0) : '',
-    answer.type,
-    'data' in answer ? describeData(answer.data) : '',
-  ]);
-  const text = reply.rcode === 'NOERROR' && rows.length > 0 ? formatTable(rows) : `${reply.rcode}: ${name} ${type}`;
   const { rcode, answers, authorities, additionals } = reply;
   if (plan.runtime === 'docker' && answers.length > 0 && !ownAddressTowards(plan.nodes[0]!.site.address))
     context.progress.note('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.');
   const explanation = explainFailure({ plan, site }, name, rcode);
   if (explanation) context.progress.note(explanation);
-  context.output.result({ name, type, rcode, answers, authorities, additionals }, text);
+  context.output.result({ name, type, rcode, answers, authorities, additionals }, describeReply(name, type, reply));
   return reply.answers.length > 0 ? exitCodes.ok : exitCodes.notFound;
+}
+
+/** The names of services begin with an underscore, and have no addresses. */
+export function defaultType(name: string): RecordType {
+  return name.startsWith('_') ? 'SRV' : 'A';
+}
+
+/** Without an answer, the authority's SOA record only says who is sure of that. */
+export function describeReply(name: string, type: RecordType, { rcode, answers, authorities }: DnsReply): string {
+  if (rcode !== 'NOERROR') return `${rcode}: ${name} ${type}`;
+  if (answers.length === 0) {
+    const usual = defaultType(name);
+    return `${rcode}: ${name} has no ${type} record${type === usual ? '' : `; try ${usual}`}`;
+  }
+  return formatTable(
+    [...answers, ...authorities].map((answer) => [
+      answer.name,
+      'ttl' in answer ? String(answer.ttl ?? 0) : '',
+      answer.type,
+      'data' in answer ? describeData(answer.data) : '',
+    ]),
+  );
 }
 
 function describeData(data: unknown): string {

@@ -6,6 +6,8 @@ import { formatTable } from '../terminal/table.ts';
 import type { ShownStatus } from './disk.ts';
 
 export function formatStatus(status: ShownStatus, style: Style): string {
+  if (status.dataKept)
+    return `The cluster '${status.name}' is down. Its data is kept: \`devcluster up\` starts it with that.`;
   if (status.state === 'absent') return `There is no cluster '${status.name}'. Create it with \`devcluster up\`.`;
   const kind = [status.runtime, status.engine].filter(Boolean).join(', ');
   const lines = [`${style.bold(status.name)}  ${colored(status.state, style)}  ${style.dim(kind)}`, ''];

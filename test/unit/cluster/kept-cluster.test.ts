@@ -5,10 +5,13 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import type { Style } from '../../../src/cli/spec.ts';
+import { formatStatus } from '../../../src/cli/status/text.ts';
 import { type ClusterContext, openCluster } from '../../../src/cluster/context.ts';
 import { down } from '../../../src/cluster/down.ts';
 import { findEndedSandboxes, removeEndedSandboxes } from '../../../src/cluster/ended-sandboxes.ts';
 import { type ClusterRecord, createRecords } from '../../../src/cluster/record.ts';
+import { clusterStatus } from '../../../src/cluster/status.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { writeClaims } from '../../../src/runtime/places/claims.ts';
@@ -82,8 +85,28 @@ it('is named as kept by commands that need it to run', async () => {
   const { context } = await keptCluster();
   await expect(openCluster(context, 'test')).rejects.toMatchObject({
     code: 'NO_SUCH_CLUSTER',
+    message: "The cluster 'test' is down",
     hint: 'Its data is kept: `devcluster up -c test` starts it with that.',
   });
+});
+
+it('is named as kept by `status` until `down` removes the data', async () => {
+  const { context } = await keptCluster();
+  const shown = async () => formatStatus(await clusterStatus(context, 'test'), {} as Style);
+  expect(await shown()).toBe("The cluster 'test' is down. Its data is kept: `devcluster up` starts it with that.");
+  await down(context, 'test', { keepData: false, wait: false });
+  expect(await shown()).toContain("There is no cluster 'test'");
+});
+
+it('can get fixed ports but not lose them, since its agents would not start', async () => {
+  const { context } = await keptCluster();
+  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'process' } });
+  const bringUp = (fixedPorts: number[]) => {
+    const raw = { ...loaded.raw, network: { fixedPorts } };
+    return up(context, { loaded: { ...loaded, raw }, keepFailed: false, wait: false });
+  };
+  await bringUp([31310]);
+  await expect(bringUp([])).rejects.toThrow('the fixed port 31310');
 });
 
 it.skipIf(noSmallDisk)('has its sandboxes pruned on a disk that is too full for a lock', async () => {
