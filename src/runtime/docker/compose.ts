@@ -130,6 +130,7 @@ function toService(plan: ClusterPlan, { name, options }: ContainerSpec, joins?: 
     platform: options.platform,
     entrypoint: options.Entrypoint,
     command: options.Cmd,
+    stop_signal: options.StopSignal,
     user: options.User,
     environment: options.Env?.length ? options.Env : undefined,
     working_dir: options.WorkingDir,

@@ -210,6 +210,8 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
     Image: service.image,
     platform: own?.platform,
     Entrypoint: own?.entrypoint && [...own.entrypoint],
+    // The image's stop signal is for its own entry point: mesos-mini has that of systemd.
+    StopSignal: own?.entrypoint && 'SIGTERM',
     User: own?.user,
     Cmd: service.args.length > 0 ? [...service.args] : undefined,
     Env: Object.entries(service.env).map(([name, value]) => `${name}=${value}`),

@@ -90,7 +90,7 @@ describe('a Docker engine', () => {
     expect(await askEngine(endpoint, 5000)).toEqual({ os: 'linux', arch: 'amd64', ...facts });
   });
 
-  it('gets the options of a container in the body alone', async () => {
+  it('gets the options of a container in the body alone, and its name and platform in the query', async () => {
     const seen: { url: string | undefined; body: unknown }[] = [];
     const endpoint = await onSocket(async (request, response) => {
       let body = '';
@@ -100,7 +100,11 @@ describe('a Docker engine', () => {
     });
     const options = { Image: 'i', Env: ['PASSWORD=secret'] };
     await createContainer(await loadClient(endpoint), { name: 'n', ...options });
-    expect(seen).toEqual([{ url: '/containers/create?name=n', body: options }]);
+    await createContainer(await loadClient(endpoint), { name: 'n', platform: 'linux/amd64', ...options });
+    expect(seen).toEqual([
+      { url: '/containers/create?name=n', body: options },
+      { url: '/containers/create?name=n&platform=linux%2Famd64', body: options },
+    ]);
   });
 
   it('is used whatever DOCKER_HOST looks like', async () => {

@@ -244,3 +244,13 @@ describe('the ports of a cluster with a port forwarder', () => {
     expect(nodes[0]?.taskPorts).toEqual({ begin: 20_000, end: 20_001 });
   });
 });
+
+it("a program that replaces its image's entry point is stopped by SIGTERM, whatever the image says", () => {
+  const context = contextOf({ engine: 'mesos' });
+  const node = context.plan.nodes[0]!;
+  const signalOf = (name: string) => {
+    const unit = node.units.find(({ services }) => services[0]?.component === name)!;
+    return unitContainer(context, node, unit).options.StopSignal;
+  };
+  expect(['mesos-master', 'mesos-agent', 'zookeeper'].map(signalOf)).toEqual(['SIGTERM', 'SIGTERM', undefined]);
+});

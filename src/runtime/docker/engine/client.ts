@@ -136,11 +136,11 @@ function settingsFor(endpoint: EngineEndpoint, agent: Agent, timeoutMs: number |
 
 /**
  * Creates a container. By itself the client sends all options in the address, too, which proxies refuse when it is long
- * and write to their logs.
+ * and write to their logs. Docker reads only the name and the platform there.
  */
 export function createContainer(
   docker: Docker,
-  { name, ...options }: Docker.ContainerCreateOptions,
+  { name, platform, ...options }: Docker.ContainerCreateOptions,
 ): Promise<Docker.Container> {
-  return docker.createContainer({ _query: { name }, _body: options } as never);
+  return docker.createContainer({ _query: { name, ...(platform && { platform }) }, _body: options } as never);
 }
