@@ -13,7 +13,7 @@ import type { Deployment } from './deploy/deploy.ts';
 export const templatesDir = join(packageRoot(), 'templates');
 
 /** The group of the sample apps, filled in for a cluster. */
-export async function samplesFor({ record: { plan, site }, runtime }: OpenCluster): Promise<GroupInput> {
+export async function samplesFor({ record: { plan, site, config }, runtime }: OpenCluster): Promise<GroupInput> {
   const realAgents = plan.nodes.some((node) =>
     servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos'),
   );
@@ -25,6 +25,7 @@ export async function samplesFor({ record: { plan, site }, runtime }: OpenCluste
     node: orOwn(site.nodeBinary, process.execPath),
     samplesDir: orOwn(site.samplesDir, join(templatesDir, 'samples')),
     nodes: plan.nodes.length,
+    leastMem: Math.min(...config.nodes.map(({ mem }) => mem)),
     image,
   });
 }

@@ -11,6 +11,8 @@ export interface SampleValues {
   samplesDir: string;
   /** How many nodes can run one task each. */
   nodes: number;
+  /** Megabytes of memory on the smallest node. */
+  leastMem?: number;
   /** An image with both, for agents that have neither; without it, samples run as the agent's processes. */
   image?: string | undefined;
 }
@@ -29,12 +31,14 @@ export async function sampleDefinitions(templatesDir: string, values: SampleValu
     app.id === 'hello' ? { ...app, instances: Math.min(app.instances ?? 1, values.nodes) } : app,
   );
   const group = { ...rendered, apps } as SampleGroup;
-  return (values.image === undefined ? group : inContainers(group, values.image)) as GroupInput;
+  if (values.image !== undefined) return inContainers(group, values.image) as GroupInput;
+  return ((values.leastMem ?? roomyMb) < roomyMb ? withLessMemory(group) : group) as GroupInput;
 }
 
 interface SampleApp {
   id: string;
   instances?: number;
+  mem: number;
   args?: [node: string, program: string];
 }
 
@@ -44,8 +48,17 @@ interface SampleGroup {
   groups?: SampleGroup[];
 }
 
-/** Megabytes: a container that uses more is killed, and Node.js alone needs about 40. */
-const containerMb = 64;
+/** Megabytes that a node needs for all samples as they are declared, with room to replace them. */
+const roomyMb = 512;
+
+/** Halves the memory of the Node.js samples, so that they fit on small nodes; it isn't enforced for processes. */
+function withLessMemory({ apps = [], groups = [], ...rest }: SampleGroup): SampleGroup {
+  return {
+    ...rest,
+    apps: apps.map((app) => (app.args ? { ...app, mem: app.mem / 2 } : app)),
+    groups: groups.map(withLessMemory),
+  };
+}
 
 /** The Node.js samples as Docker apps. */
 function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: string): SampleGroup {
@@ -55,7 +68,6 @@ function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: s
       app.args
         ? {
             ...app,
-            mem: containerMb,
             networks: [{ mode: 'host' }],
             container: { type: 'DOCKER', docker: { image } },
           }

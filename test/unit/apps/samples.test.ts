@@ -7,8 +7,9 @@ const values = {
   node: '/usr/local/bin/node',
   samplesDir: '/opt/devcluster/templates/samples',
   nodes: 3,
+  leastMem: 4096,
 };
-type Apps = { id: string; args?: string[]; fetch?: unknown; container?: unknown }[];
+type Apps = { id: string; mem: number; args?: string[]; fetch?: unknown; container?: unknown }[];
 const appsOf = (group: unknown): Apps => {
   const { apps = [], groups = [] } = group as { apps?: Apps; groups?: unknown[] };
   return [...apps, ...groups.flatMap(appsOf)];
@@ -18,6 +19,14 @@ describe('the sample apps', () => {
   it("are the agent's processes where it has their files", async () => {
     const apps = appsOf(await sampleDefinitions(templatesDir, values));
     expect(apps.find(({ id }) => id === 'db')?.args).toEqual([values.node, `${values.samplesDir}/db.mjs`]);
+  });
+
+  it.each([
+    [4096, 64],
+    [256, 32],
+  ])('on nodes with %d MB declare %d MB for Node.js', async (leastMem, mem) => {
+    const apps = appsOf(await sampleDefinitions(templatesDir, { ...values, leastMem }));
+    expect(apps.filter(({ args }) => args).map((app) => app.mem)).toEqual([mem, mem, mem, mem]);
   });
 
   it('are containers of the image that has them, where agents have neither Node.js nor the files', async () => {
