@@ -19,6 +19,24 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm run audit:bundled
+  # Makers withdraw images.
+  catalog-images:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci --ignore-scripts
+      - run: |
+          images=$(node scripts/catalog-images.mjs)
+          status=0
+          for image in $images; do
+            docker manifest inspect "$image" > /dev/null || { echo "::error::$image can't be pulled"; status=1; }
+          done
+          exit $status
   suite:
     runs-on: ubuntu-latest
     timeout-minutes: 45

@@ -7,7 +7,7 @@ role: catalog
 networks: [{ mode: container/bridge }]
 container:
   type: DOCKER
-  docker: { image: "minio/minio:{{options.version}}" }
+  docker: { image: "{{options.image}}:{{options.version}}" }
   portMappings:
     - { name: console, containerPort: 9001, hostPort: 0 }
     - { name: s3, containerPort: "{{options.port}}", hostPort: 0 }

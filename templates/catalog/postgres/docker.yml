@@ -1,6 +1,6 @@
 id: postgres
 args: [postgres, -p, "{{options.port}}"]
-env: { POSTGRES_PASSWORD: "{{options.password}}", POSTGRES_DB: "{{options.database}}" }
+env: { POSTGRES_PASSWORD: "{{options.password}}", POSTGRES_DB: "{{options.database}}", PGDATA: /pgdata }
 cpus: 0.5
 mem: "{{options.mem}}"
 role: catalog
@@ -11,7 +11,8 @@ container:
   portMappings: [{ name: postgres, containerPort: "{{options.port}}", hostPort: 0 }]
   volumes:
     - { containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }
-    - { containerPath: /var/lib/postgresql/data, hostPath: data, mode: RW }
+    # Not the image's own folder: version 18 has another one, and refuses a mount at that of 17.
+    - { containerPath: /pgdata, hostPath: data, mode: RW }
 healthChecks:
   - protocol: COMMAND
     command: { value: "pg_isready -U postgres -h 127.0.0.1 -p {{options.port}}" }

@@ -289,3 +289,16 @@ describe('where it is reached', () => {
     });
   });
 });
+
+it('the nightly check has the image of every entry', async () => {
+  const script = join(import.meta.dirname, '../../../scripts/catalog-images.mjs');
+  const { stdout } = await promisify(execFile)(process.execPath, [script]);
+  const apps = await Promise.all((await entryNames()).map((name) => deployed(name, place())));
+  expect(stdout.trim().split('\n').sort()).toEqual(apps.map(({ container }) => container?.docker?.image).sort());
+});
+
+it('postgres has its data at the top of its volume, in a folder that no version of the image refuses', async () => {
+  const { env, container } = await deployed('postgres', place(), { settings: ['version=18.1'] });
+  expect(env?.PGDATA).not.toContain('/var/lib/postgresql');
+  expect(container?.volumes).toContainEqual({ containerPath: env?.PGDATA, hostPath: 'data', mode: 'RW' });
+});
