@@ -215,7 +215,9 @@ ports:
 
   it('lists the known keys when none is near', async () => {
     const [mistake] = await mistakesOf('network: { qqqqqqqq: 1 }\n');
-    expect(mistake).toContain('known keys: addresses, domain, resolvers, fixedPorts, credentials, pages, share, subnet, publish');
+    expect(mistake).toContain(
+      'known keys: addresses, domain, resolvers, fixedPorts, credentials, pages, share, subnet, publish',
+    );
   });
 
   it('says where its syntax is wrong', async () => {
