@@ -29,6 +29,8 @@ export interface LoadedConfig {
   overrides: RawConfig;
   /** `timeouts.up` if it came from --timeout or its variable. */
   givenTimeout?: number | undefined;
+  /** Says which of the file's settings a variable or a flag drops without setting them itself. */
+  warning?: string | undefined;
 }
 
 /**
@@ -60,7 +62,14 @@ export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> 
     raw,
     overrides: shaping(raw, overridden),
     givenTimeout: overrides.some(({ path }) => path === 'timeouts.up') ? raw.timeouts?.up : undefined,
+    warning: file && droppedNodes(file, overridden.get('nodes')),
   };
+}
+
+function droppedNodes({ path, raw: { nodes } }: ConfigFile, source: string | undefined): string | undefined {
+  const keys = new Set(Array.isArray(nodes) ? nodes.flatMap(Object.keys) : []);
+  if (source === undefined || keys.size === 0) return undefined;
+  return `${source} replaces the list of nodes in ${path}, so these settings don't apply: ${[...keys].join(', ')}`;
 }
 
 function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawConfig {

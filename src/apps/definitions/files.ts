@@ -91,10 +91,18 @@ function placesIn(text: string): Definitions['placeOf'] {
         place: (steps) => place([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
       }));
     });
-  return (kind, index, steps) => {
+  return (kind, index, steps, part) => {
     entries ??= read();
-    return entries.filter((entry) => entry.kind === kind)[index]?.place(steps);
+    const place = entries.filter((entry) => entry.kind === kind)[index]?.place(steps);
+    return place && part !== undefined ? (endOf(part, text, place) ?? place) : place;
   };
+}
+
+/** The last character of the first `part` from a place on. */
+function endOf(part: string, text: string, { line, column }: TextPlace): TextPlace | undefined {
+  const above = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
+  const at = text.indexOf(part, above + column - 1);
+  return at < 0 ? undefined : placeOf(text, at + part.length - 1);
 }
 
 /** Not a path, so that `{{folder}}` is the current one. */

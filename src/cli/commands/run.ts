@@ -49,6 +49,7 @@ async function runWithCluster(context: RunContext): Promise<number> {
   const { globals, options, progress } = context;
   const name = checkClusterName(globals.cluster ?? newName('run'));
   const loaded = await readConfiguration(context, { ...settingValues('run', options), name, samples: false });
+  if (loaded.warning) context.progress.warn(loaded.warning);
   const cluster = await startTemporary(context, forTests(loaded));
   let code: number | undefined;
   try {

@@ -23,6 +23,7 @@ export async function run(context: Context<'up'>): Promise<number> {
   trace('up begins');
   const { options } = context;
   const loaded = await readConfiguration(context, settingValues('up', options));
+  if (loaded.warning) context.progress.warn(loaded.warning);
   trace('configuration read');
   const { pull = 'missing', keepFailed = false, wait = false } = options;
   const notesInstances = !process.stderr.isTTY;

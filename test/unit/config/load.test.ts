@@ -352,3 +352,17 @@ it("refuses fixed ports that the agents' own settings would drop", async () => {
   const text = 'network: { fixedPorts: [31310] }\ncomponents: { mesos-agent: { env: { MESOS_RESOURCES: "cpus:1" } } }';
   expect(await mistakesOf(text)).toEqual([expect.stringContaining('fixedPorts has no effect')]);
 });
+
+it.each([
+  [
+    '[{ mem: 16000, attributes: { rack: a } }]',
+    { flags: { nodes: 2 } },
+    /^--nodes replaces the list .*: mem, attributes$/,
+  ],
+  ['[{ name: a }, { cpus: 1 }]', { env: { DEVCLUSTER_NODES: '2' } }, /^DEVCLUSTER_NODES replaces .*: name, cpus$/],
+  ['[{ mem: 16000 }]', {}, /^$/],
+  ['3', { flags: { nodes: 1 } }, /^$/],
+])('warns if the settings of the nodes %s are dropped by %j', async (nodes, sources, warning) => {
+  await write(`nodes: ${nodes}`);
+  expect((await load(sources)).warning ?? '').toMatch(warning);
+});
