@@ -222,6 +222,8 @@ describe('up', () => {
 });
 
 describe('a running cluster', () => {
+  beforeAll(() => place.json('up', '--no-samples'));
+
   it('is listed', async () => {
     expect(await place.json('list')).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
   });

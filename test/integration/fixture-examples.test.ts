@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
 
@@ -26,12 +27,7 @@ afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-examples-')));
   installed = join(folder, 'installed');
-  await mkdir(installed);
-  // The real install also runs `prepare`, which builds; that was done.
-  await run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder], { cwd: packageFolder });
-  const tarball = (await readdir(folder)).find((name) => name.endsWith('.tgz')) ?? '';
-  await writeFile(join(installed, 'package.json'), '{}');
-  await run('npm', ['install', '--offline', '--no-audit', join(folder, tarball)], { cwd: installed });
+  await installPacked(installed);
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 afterEach(() => {
