@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
@@ -22,10 +23,7 @@ afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-causes-')));
   const modules = join(folder, 'node_modules');
-  await mkdir(join(modules, 'devcluster'), { recursive: true });
-  await run('npm', ['pack', '--ignore-scripts', '--silent', '--pack-destination', modules], { cwd: packageFolder });
-  const tarball = (await readdir(modules)).find((name) => name.endsWith('.tgz')) ?? '';
-  await run('tar', ['-xzf', tarball, '-C', 'devcluster', '--strip-components=1'], { cwd: modules });
+  await installPacked(folder);
   await symlink(join(packageFolder, 'node_modules', 'vitest'), join(modules, 'vitest'));
   for (const name of ['jest', 'jest-29', 'mocha', '@playwright', 'nock', 'msw'])
     await symlink(join(others, name), join(modules, name));
@@ -219,6 +217,19 @@ describe('the log has what the app wrote', () => {
     expectCause(output, 'node');
     const saved = await readFile(join(folder, 'run/test-results/devcluster/devcluster-run/node/tasks.log'), 'utf8');
     expect(saved).toContain('/stderr no table orders for (removed)\n');
+  });
+
+  it("under `run`, without the password in a pod's definition", async () => {
+    const output = await runIn('pod', [devcluster, 'run', '--nodes', '1', '--', 'node', 'pod.js'], {
+      'pod.js': `const pod = { id: '/pair', environment: { DB_PASSWORD: 'Tr0ub' + '4dor-3' }, containers: [{
+          name: 'main', resources: { cpus: 0.1, mem: 16 },
+          exec: { command: { shell: 'echo refused $DB_PASSWORD >&2; touch ' + process.cwd() + '/ready; sleep 1000' } },
+        }] };
+        const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(pod) };
+        fetch(process.env.MARATHON_URL + '/v2/pods', request).then((answer) =>
+          setInterval(() => (!answer.ok || require('node:fs').existsSync('ready')) && process.exit(1), 50));`,
+    });
+    expect(output).toMatch(/stderr of \/pair:\n\W+refused \(removed\)\n/);
   });
 
   it.skipIf(without('mocha'))('in Mocha, once for each failed test', async () => {

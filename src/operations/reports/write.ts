@@ -110,17 +110,20 @@ function historyOf({ record, calls }: ReportSubject) {
 }
 
 async function outputOf({ record, env, group }: ReportSubject, apps: Promise<{ id: string }[]>, since?: number) {
+  const { mesos, marathon } = clientsOf(record.plan);
+  // Redaction finds the secrets of pods only here.
+  const current = marathon.group(group).catch(() => undefined);
   // The apps of a run's set-up are outside the worker's group.
   const others = group === '/' ? [] : await apps.catch(() => []);
   const [{ output, problems }, removed] = await Promise.all([
-    readTaskOutput(clientsOf(record.plan).mesos, [group, ...others.map(({ id }) => id)]),
+    readTaskOutput(mesos, [group, ...others.map(({ id }) => id)]),
     readRemovedOutput(removedOutputFolder(env, record.name), since).catch(() => []),
   ]);
   const earlier = removed.flatMap((each) => each.output).filter(({ taskId }) => isTaskOf(taskId, group));
   return {
     output: [...earlier, ...output].sort((a, b) => a.writtenAt - b.writtenAt),
     problems,
-    definitions: removed.map(({ definitions }) => definitions),
+    definitions: [await current, ...removed.map(({ definitions }) => definitions)],
   };
 }
 
