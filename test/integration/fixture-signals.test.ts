@@ -1,26 +1,24 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { findTestRunner } from '../../src/operations/temporary/launchers.ts';
+import { guard } from '../../src/operations/temporary/reaper.ts';
+import { readStat } from '../../src/support/process.ts';
+import { installPacked } from '../support/packed-package.ts';
 import { processesNaming } from './devcluster.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
-const run = promisify(execFile);
 
 /** Has the packed package and vitest installed, and a project for each test. */
 let folder: string;
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-signals-')));
-  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', folder];
-  await run('npm', pack, { cwd: packageFolder });
-  const [tarball] = await readdir(folder);
-  await writeFile(join(folder, 'package.json'), '{}');
-  await run('npm', ['install', '--offline', '--no-audit', `./${tarball}`], { cwd: folder });
+  await installPacked(folder);
   await symlink(join(packageFolder, 'node_modules', 'vitest'), join(folder, 'node_modules', 'vitest'));
 });
 afterAll(async () => {
@@ -95,4 +93,31 @@ it.concurrent('`run` in the background outlives the npm script that has started 
   if (job.child.exitCode === null) await once(job.child, 'exit');
   await job.untilNothingIsLeft();
   expect(await readFile(join(job.project, 'answer'), 'utf8')).toContain('pong');
+});
+
+it.concurrent('a process that a test has forked and disconnected keeps its cluster', async () => {
+  const job = await startJob([process.execPath, 'test.js'], {
+    'test.js': `require('node:child_process').fork('helper.js', { env: { ...process.env, JEST_WORKER_ID: '1' } });`,
+    // It waits longer than a reaper needs to end a worker.
+    'helper.js': `const { writeFileSync } = require('node:fs');
+      process.disconnect();
+      require('devcluster').startCluster({ nodes: 1 }).then(async (cluster) => {
+        writeFileSync('ready', '');
+        await new Promise((resolve) => setTimeout(resolve, 3000));
+        writeFileSync('state-later', (await cluster.status()).state);
+        await cluster.stop();
+      });`,
+  });
+  await job.untilNothingIsLeft();
+  expect(await readFile(join(job.project, 'state-later'), 'utf8')).toBe('running');
+});
+
+it.concurrent("a worker's reaper that is killed leaves no process that could signal a reused pid", async () => {
+  expect(findTestRunner()).toBe(process.ppid);
+  const root = join(folder, 'records');
+  guard(root, process.env);
+  // The reaper, its loop, and that one's `sleep`.
+  await eventually(() => expect(processesNaming(root)).toHaveLength(3));
+  process.kill(processesNaming(root).find((pid) => readStat(pid)?.parent === process.pid)!, 'SIGKILL');
+  await eventually(() => expect(processesNaming(root)).toEqual([]));
 });

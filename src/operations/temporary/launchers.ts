@@ -8,12 +8,17 @@ import type { Variables } from '../context.ts';
 /** What vitest, Jest, Mocha and Playwright Test set in their workers. Other processes may have inherited it. */
 const workerVariables = ['VITEST_POOL_ID', 'JEST_WORKER_ID', 'MOCHA_WORKER_ID', 'TEST_PARALLEL_INDEX'];
 
+/** The packages with the programs of those workers. */
+const workerProgram = /node_modules\/(vitest|tinypool|jest-worker|mocha|playwright)\//;
+
 /** The pid of the test runner's main process, if this process is one of its workers. */
 export function findTestRunner(env: Variables = process.env): number | 'ended' | undefined {
   if (!isMainThread) return undefined;
+  // A process that a test has forked has the variables and an IPC channel too, and may be meant to outlive that.
+  const isOfRunner =
+    workerProgram.test(process.argv[1] ?? '') && workerVariables.some((name) => env[name] !== undefined);
   // Workers have an IPC channel, except those of node:test. Jest defines `process.send` even without one.
-  if (process.connected !== undefined && workerVariables.some((name) => env[name] !== undefined))
-    return process.connected ? process.ppid : 'ended';
+  if (isOfRunner && process.connected !== undefined) return process.connected ? process.ppid : 'ended';
   return env.NODE_TEST_CONTEXT && / --test( |$)/.test(inspect(process.ppid).command) ? process.ppid : undefined;
 }
 

@@ -39,10 +39,11 @@ trap '' TERM; kill -s TERM -- -$$; trap - TERM
 
 /**
  * Ends an owner that is a worker, when its test runner has ended or is a zombie. The worker can't be relied on to
- * notice: its test may block the event loop. The reaper ends this loop by signalling its own process group.
+ * notice: its test may block the event loop. The reaper ends this loop by signalling its own process group. If the
+ * reaper was killed instead, the loop ends by itself, before another process can get the owner's pid.
  */
 const watchScript = (runner: number | 'ended') => `
-while sleep 2; do
+while sleep 2 && kill -0 $$ && kill -0 $PPID; do
   read -r stat < /proc/${runner}/stat
   case $stat in *') Z '*) ;; *) kill -0 ${runner} && continue ;; esac
   kill $PPID; sleep 2; kill -9 $PPID; break
