@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
 import type { Variables } from '../operations/context.ts';
 import { endLeftCommands, findCommands } from '../operations/temporary/left-commands.ts';
 import { ownerHere } from '../operations/temporary/reaper.ts';
@@ -13,7 +14,10 @@ export interface ChildCommand {
   exitCode: Promise<number>;
   /** The exit code, or undefined if the signal aborts first. */
   wait(signal: AbortSignal): Promise<number | undefined>;
-  /** Ends it, and all processes that it has started. */
+  /**
+   * Ends it, and the processes that it has started. In a terminal, those that have left its process group stay: they may
+   * be the user's browser, editor or build daemon.
+   */
   endProcesses(): Promise<void>;
 }
 
@@ -24,6 +28,8 @@ export async function startCommand(
   env: Variables,
 ): Promise<ChildCommand> {
   const { execa } = await import('execa');
+  // Asked first, since a terminal that was closed is no longer recognised.
+  const scope = isatty(0) ? 'group' : 'all';
   const child = execa(file, args, {
     stdio: 'inherit',
     env,
@@ -50,7 +56,11 @@ export async function startCommand(
   return {
     exitCode,
     wait: (until) => untilAborted(exitCode, until).catch(() => (until.aborted ? undefined : exitCode)),
-    endProcesses: () => endLeftCommands(ownerHere().id, processes),
+    async endProcesses() {
+      await endLeftCommands(ownerHere().id, processes, scope);
+      // It may have left the group itself.
+      child.kill('SIGKILL');
+    },
   };
 }
 

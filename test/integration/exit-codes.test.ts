@@ -1,7 +1,12 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { valueOr } from '../../src/support/errors.ts';
+import { shellWord } from '../../src/support/shell-word.ts';
+import { skippedWithout } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 
 let place: Workplace;
@@ -29,8 +34,27 @@ describe('when nobody reads stdout', () => {
   });
 
   it("`run` and `job run` have their command's exit code", async () => {
-    const job = [process.execPath, bin, 'job', 'run', '--', 'sh', '-c', 'echo a; sleep 1; exit 7'];
+    const job = [process.execPath, bin, 'job', 'run', '--', 'sh', '-c', 'echo a; sleep 0.3; exit 7'];
     expect(await withoutReader('run', '--nodes', '1', '--quiet', '--', ...job)).toEqual([7, '']);
+  });
+
+  it('`job run` kills a job that goes on, and exits with 141', async () => {
+    const job = `"$0" "$1" job run -- sh -c 'echo a; exec sleep 1000'`;
+    const script = `${job}; echo "exit $?" >&2; curl -fsS "$MESOS_MASTER_URL/tasks" >&2`;
+    const [, stderr] = await withoutReader(
+      'run',
+      '--nodes',
+      '1',
+      '-q',
+      '--',
+      'sh',
+      '-c',
+      script,
+      process.execPath,
+      bin,
+    );
+    expect(stderr).toContain('The job was killed, since nobody reads its output.\nexit 141\n');
+    expect(stderr).toContain('TASK_KILLED');
   });
 });
 
@@ -48,6 +72,35 @@ describe('`run`', () => {
     expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
     expect(stderr).not.toMatch(/^\s+at /m);
     expect(removed.stderr).toContain("Removing the cluster 'kept'");
+  });
+
+  it("warns with --quiet that the report can't be written", async () => {
+    const { code, stderr } = await place.start(script('exit 7', '--quiet', '--artifacts', '/dev/null/x')).ended;
+    expect([code, stderr]).toEqual([7, expect.stringMatching(/^warning: the report can't be written: ENOTDIR.*\n$/)]);
+  });
+
+  it.skipIf(skippedWithout('script', 'Ctrl-C in a terminal'))('leaves detached processes at Ctrl-C', async () => {
+    const command = 'sleep 1000 & setsid sh -c "echo detached \\$\\$.; exec sleep 1000" & wait';
+    const line = [process.execPath, bin, ...script(command, '--quiet')].map(shellWord).join(' ');
+    // With a shell that stays, since the end of the terminal would end the first `sleep` too.
+    const terminal = spawn('script', ['-qec', `trap : INT; ${line}; echo "exit $?."; read -r _`, '/dev/null'], {
+      cwd: place.folder,
+      env: { ...place.environment, SHELL: '/bin/sh' },
+    });
+    let screen = '';
+    terminal.stdout.on('data', (text) => (screen += text));
+    const shown = (text: RegExp) => vi.waitUntil(() => text.exec(screen)?.[1], { timeout: 60_000 }).then(Number);
+    const detached = await shown(/detached (\d+)\./);
+    try {
+      terminal.stdin.write('\x03');
+      expect(await shown(/exit (\d+)\./)).toBe(130);
+      const sleeping = place.leftovers().filter((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8') === 'sleep\n');
+      expect(sleeping).toEqual([detached]);
+    } finally {
+      terminal.stdin.end('\n');
+      valueOr(() => process.kill(detached), false);
+    }
+    await untilNothingIsLeft();
   });
 
   it("keeps the code of a failed command when the cluster can't be removed", async () => {

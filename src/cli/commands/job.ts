@@ -11,10 +11,27 @@ import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
+import { brokenPipeExitCode, watchReader } from '../terminal/reader.ts';
 import { textFor } from '../terminal/style.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
 export async function run(context: Context<'job'>): Promise<number> {
+  const reader = watchReader(process.stdout, readerGraceMs);
+  try {
+    return await runUntilEnd({ ...context, signal: AbortSignal.any([context.signal, reader.signal]) });
+  } catch (error) {
+    if (!reader.signal.aborted || error !== reader.signal.reason) throw error;
+    context.progress.note('The job was killed, since nobody reads its output.');
+    return brokenPipeExitCode;
+  } finally {
+    reader.close();
+  }
+}
+
+/** How long a job may go on when stdout's reader has gone, as in `job run -- tail -f x | head`; the help states it. */
+const readerGraceMs = 3_000;
+
+async function runUntilEnd(context: Context<'job'>): Promise<number> {
   const command = context.arguments.command;
   const image = context.options.image;
   if (command.length === 0 && image === undefined)

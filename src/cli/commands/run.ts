@@ -99,7 +99,9 @@ async function report(context: RunContext, { record, runtime }: OpenCluster, sta
   const test = { file: 'devcluster-run', name: basename(context.arguments.command[0] ?? ''), startedAt };
   const subject = { record, runtime, env, group: '/', isOwn: () => true, calls: [] };
   try {
-    const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts);
+    const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts, (text) =>
+      progress.warn(text),
+    );
     // Commands are shown here as the user has typed this one.
     progress.note(summary.replaceAll('npx devcluster', 'devcluster'));
   } catch (error) {

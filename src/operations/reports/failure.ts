@@ -24,16 +24,26 @@ const shownLines = 10;
  * Saves the state and logs of a failing test's cluster, and summarises them. With DEVCLUSTER_KEEP=1 the cluster stays
  * after the tests.
  * @param folder below which each test gets a folder; `removeReports` removes them
+ * @param warn gets the warning if the report can't be written; without it, that is part of the text
  * @returns text for the test's output
  */
-export async function saveFailure(subject: ReportSubject, test: FailedTest, folder: string): Promise<string> {
+export async function saveFailure(
+  subject: ReportSubject,
+  test: FailedTest,
+  folder: string,
+  warn?: (text: string) => void,
+): Promise<string> {
   const report = await collectFailure(subject, test);
   const save = async () => {
     const own = await createReportFolder(folder, test.file, test.name);
     await listReport(folder, test.file, await writeReport(report, own));
     return `full report: ${own}`;
   };
-  const saved = await save().catch((error: unknown) => `warning: the report can't be written: ${messageOf(error)}`);
+  const saved = await save().catch((error: unknown) => {
+    const warning = `the report can't be written: ${messageOf(error)}`;
+    warn?.(warning);
+    return warn ? 'there is no full report' : `warning: ${warning}`;
+  });
   return concludeFailure(subject, test, report, saved);
 }
 

@@ -9,27 +9,40 @@ import { runVariable } from './test-run.ts';
 /** The time between SIGTERM and SIGKILL. */
 const graceMs = 2_000;
 
+type Scope = 'all' | 'group';
+
 /**
  * The processes of a run of tests: the command of `devcluster run`, workers of test runners, and all of their
  * descendants. They are found by the variable with the address of their cluster. Nodes and reapers that they have
  * started are left out, so that their own clusters are kept or removed properly.
  * @param ownerId of the run's owner
  * @param known are included with their descendants, even if their variables can't be read
+ * @param scope `group`: only those in the process group of this process
  */
-export async function findCommands(ownerId: string, known: readonly ProcessIdentity[]): Promise<TaggedProcess[]> {
+export async function findCommands(
+  ownerId: string,
+  known: readonly ProcessIdentity[],
+  scope: Scope = 'all',
+): Promise<TaggedProcess[]> {
   const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
   // The first two variables have paths as values.
   const others = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
-  return membersOf(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
+  const members = membersOf(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
+  const own = all.find(({ pid }) => pid === process.pid);
+  return scope === 'all' ? members : members.filter(({ group }) => group === own?.group);
 }
 
 /** Ends what `findCommands` finds, when a run was interrupted or its owner has ended. */
-export async function endLeftCommands(ownerId: string, known: readonly ProcessIdentity[] = []): Promise<void> {
-  const commands = await findCommands(ownerId, known);
+export async function endLeftCommands(
+  ownerId: string,
+  known: readonly ProcessIdentity[] = [],
+  scope?: Scope,
+): Promise<void> {
+  const commands = await findCommands(ownerId, known, scope);
   if (commands.length === 0) return;
   signalAll(commands, 'SIGTERM');
   await awaitEnd(commands, graceMs);
-  await killAll(() => findCommands(ownerId, commands));
+  await killAll(() => findCommands(ownerId, commands, scope));
 }
 
 function ownerIn(tag: string): string | undefined {
