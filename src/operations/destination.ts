@@ -60,7 +60,7 @@ export function clusterApps(
 }
 
 /** Makes the requests before a deployment count towards its timeout. */
-export function withTimeout(destination: Destination, seconds: number | undefined): Destination {
+export function withTimeout<D extends Destination>(destination: D, seconds: number | undefined): D {
   if (seconds === undefined) return destination;
   const timeout = createSharedTimeout(seconds * 1000);
   const marathon = withSharedTimeout(destination.marathon, timeout);

@@ -1,6 +1,6 @@
 import { restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
-import { type ClusterDestination, clusterApps } from '../../operations/destination.ts';
+import { type ClusterDestination, clusterApps, withTimeout } from '../../operations/destination.ts';
 import { type ClusterTrash, emptyTrash, readTrash, unreachableNodes } from '../../operations/trash/content.ts';
 import { restoreApp } from '../../operations/trash/restore.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
@@ -17,7 +17,7 @@ export async function run(context: Context<'trash'>): Promise<void> {
   const group = appId(app ?? '/');
   if (action === 'restore' && group === '/')
     throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', { hint: '`devcluster trash` lists them.' });
-  const destination = clusterApps(context, await openCluster(context));
+  const destination = withTimeout(clusterApps(context, await openCluster(context)), context.options.timeout);
   if (action === 'restore') return restore(context, destination, group);
   const { marathon, cluster } = destination;
   const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);

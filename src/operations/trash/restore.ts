@@ -9,6 +9,7 @@ import { restoreCommand } from '../../apps/trash/loss.ts';
 import { assignVolumes, type Holder, type Located, type Removal } from '../../apps/trash/removals.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { AppInput } from '../../clients/marathon.ts';
+import { changeUnansweredWithin } from '../../clients/timeout.ts';
 import {
   copyEntry,
   putEntry,
@@ -19,6 +20,7 @@ import {
   swapEntry,
 } from '../../cluster/trash.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
+import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { inStep } from '../../support/progress.ts';
 import { retry } from '../../support/retry.ts';
@@ -149,6 +151,8 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
   const { context, destination, options, trash, removal } = restore;
   const { signal } = context;
   const { marathon, own, cluster } = destination;
+  const timeoutMs = options.timeoutSeconds * 1000;
+  const deadline = performance.now() + timeoutMs;
   const wanted = instancesIn(removal);
   const before = await readCurrent(restore);
   if (!before || holdersOf(removal.app, trash.nodes, before).length < wanted) {
@@ -157,7 +161,8 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
       return isPod(definition) ? marathon.putPod(definition, force) : marathon.putApp(definition, force);
     };
     const change = before ? scaling(restore, before, Math.max(wanted, before.instances)) : create;
-    await submitChange(change, own.isAbandoned, options.force === true);
+    const submitted = submitChange(change, own.isAbandoned, options.force === true);
+    await byDeadline(submitted, deadline + graceMs, () => changeUnansweredWithin(timeoutMs));
   }
   const look = async () => {
     const current = await readCurrent(restore);
@@ -166,7 +171,7 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
     const message = `${removal.app} has volumes for ${holders.length} of ${wanted} instances`;
     throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, { hint: '`devcluster apps` says why.' });
   };
-  return retry(look, { timeoutMs: options.timeoutSeconds * 1000, maxDelayMs: 200, signal });
+  return retry(look, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
 }
 
 /** The marks go last, so that the command can be repeated until the app runs. They also go if it fails to. */
