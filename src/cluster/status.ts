@@ -8,7 +8,7 @@ import { describeOther } from '../migrations/node-programs.ts';
 import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
-import { findOutage, type Outage } from '../protocols/outage.ts';
+import { findOutage, type LostNodes, type Outage } from '../protocols/outage.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { describeOverload } from '../support/attentive-clock.ts';
 import { clientsOf } from './clients.ts';
@@ -97,7 +97,7 @@ export interface Asked {
         marathon: MarathonClient,
         mesos: MesosClient,
         plan: ClusterPlan,
-        lost: ReadonlySet<string>,
+        lost: LostNodes,
       ) => Promise<readonly AppTrouble[]>)
     | undefined;
 }
@@ -287,7 +287,7 @@ const stoppedOnRequest = 'stopped on request';
  * The names of nodes that are down or cut off, and of agents that are stopped on others (`node-2/mesos-agent`): Mesos
  * notices that only after a while.
  */
-function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): ReadonlySet<string> {
+function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
   const lostOf = (node: NodePlan) => {
     const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
     const unit = agent && units.find(({ id }) => id === unitOf(node, agent).id);
@@ -295,12 +295,13 @@ function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitSt
     if (unit.state !== 'running' || unit.partitioned) return node.name;
     return unit.stoppedServices.some(({ component }) => component === 'mesos-agent') ? `${node.name}/mesos-agent` : [];
   };
-  return new Set(nodes.flatMap(lostOf));
+  const partitioned = units.filter((unit) => unit.state === 'running' && unit.partitioned).map(({ node }) => node);
+  return Object.assign(new Set(nodes.flatMap(lostOf)), { partitioned });
 }
 
 /** Asks a cluster's runtime for its {@link lostNodes}; none if it can't be asked. */
 export function askLostNodes({ plan, runtime }: { plan: ClusterPlan; runtime: Runtime }) {
-  return (thorough: boolean): Promise<ReadonlySet<string>> =>
+  return (thorough: boolean): Promise<LostNodes> =>
     runtime.inspect(plan, { brief: !thorough }).then(
       (units) => lostNodes(plan, units),
       () => new Set(),

@@ -20,6 +20,9 @@ export interface Outage {
   hint: string;
 }
 
+/** Names of nodes that don't answer, and of stopped agents on others; `partitioned` lists those that are cut off. */
+export type LostNodes = ReadonlySet<string> & { partitioned?: readonly string[] };
+
 /** The one diagnosis behind `status`, errors of commands and the console. Undefined if nothing is down. */
 export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefined {
   const lost = nodes.filter(({ state }) => state !== 'running');

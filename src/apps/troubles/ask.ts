@@ -2,6 +2,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import type { LostNodes } from '../../protocols/outage.ts';
 import { contention } from '../../support/contention.ts';
 import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http-client.ts';
@@ -35,7 +36,7 @@ type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'>;
  * The names of nodes that don't answer, and of agents that don't run on others: `node-2/mesos-agent`.
  * @param thorough whether to find all of these agents, even if that takes long
  */
-export type FindLost = (thorough: boolean) => Promise<ReadonlySet<string>>;
+export type FindLost = (thorough: boolean) => Promise<LostNodes>;
 
 /**
  * @param mesos called when there is something to read; undefined if its address isn't known
@@ -45,7 +46,7 @@ export type FindLost = (thorough: boolean) => Promise<ReadonlySet<string>>;
 export function evidenceOf(
   mesos: () => Promise<MesosClient | undefined>,
   plan?: Nodes,
-  lost?: ReadonlySet<string> | FindLost,
+  lost?: LostNodes | FindLost,
 ): Evidence {
   const findLost = typeof lost === 'function' ? lost : lost && (async () => lost);
   let connecting: Promise<MesosClient | undefined> | undefined;
@@ -65,8 +66,9 @@ export function evidenceOf(
     hasLeft: (host, ports) => plan !== undefined && hasLeft(plan, host, ports),
     places: async () => plan && findLost && placesIn(plan, await findLost(false)),
     async absent() {
-      const names = [...((await findLost?.(true)) ?? [])];
-      return { names, isAll: names.length > 0 && names.length === plan?.nodes.length };
+      const found = await findLost?.(true);
+      const names = [...(found ?? [])];
+      return { names, partitioned: found?.partitioned, isAll: names.length > 0 && names.length === plan?.nodes.length };
     },
     faultOf: (check) => faultOf(check, plan),
   };
@@ -79,7 +81,7 @@ function hasLeft({ nodes }: Nodes, host: string, [port]: readonly number[]): boo
   return !nodes.some(mayBeAt);
 }
 
-function placesIn(plan: Nodes, lost: ReadonlySet<string>): FindPlace {
+function placesIn(plan: Nodes, lost: LostNodes): FindPlace {
   return (host = '', _agent, ports = []) => {
     if (host !== '' && hasLeft(plan, host, ports)) return { name: host, address: host, down: true, hasLeft: true };
     const node = nodeOfTask(plan, host, ports);
@@ -122,7 +124,7 @@ export async function askTroubles(
   marathon: MarathonClient,
   mesos: MesosClient,
   plan: Nodes,
-  lost?: ReadonlySet<string> | FindLost,
+  lost?: LostNodes | FindLost,
 ): Promise<Trouble[]> {
   return findTroubles(
     await askMarathon(marathon),

@@ -40,6 +40,8 @@ export type Cause =
       full?: string | undefined;
       away?: Away | undefined;
       absent?: readonly string[] | undefined;
+      /** Those of `absent` that run, but are cut off. */
+      partitioned?: readonly string[] | undefined;
     }
   /** Its deployment has to start or stop others first. */
   | { kind: 'held'; deployment: string; by: readonly string[] }
@@ -66,6 +68,7 @@ export interface Away {
   node?: string | undefined;
   /** Whether it was a node of that cluster. */
   hasLeft?: boolean | undefined;
+  isPartitioned?: boolean;
   /** What is there. */
   holds: 'data' | 'task';
 }

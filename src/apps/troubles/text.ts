@@ -32,25 +32,34 @@ function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly Decli
 }
 
 function describeLack(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>): string {
-  const { reasons, tooLarge, full, absent = [] } = cause;
-  const down = absent.length > 0 ? [describeAbsent(absent)] : [];
+  const { reasons, tooLarge, full, absent = [], partitioned } = cause;
+  const down = absent.length > 0 ? [describeAbsent(absent, partitioned)] : [];
   if (tooLarge === undefined && reasons.length === 0) return `no Mesos agent runs, since ${down}`;
   const lacks = reasons.map((step) => lacking(app, step) + shareOf(step, reasons));
   return [tooLarge ?? `waits: ${full ?? lacks.join('; ')}`, ...down].join('; ');
 }
 
-/** @param names of nodes and agents that are down, at least one */
-export function describeAbsent(names: readonly string[]): string {
+/** @param names of nodes and agents that don't answer; '' for none */
+export function describeAbsent(names: readonly string[], partitioned: readonly string[] = []): string {
+  const down = names.filter((name) => !partitioned.includes(name));
+  const cutOff = names.filter((name) => partitioned.includes(name)).map((name) => `${name} ${partitionOf(name)}`);
+  return [...(down.length > 0 ? [describeDown(down)] : []), ...cutOff].join('; ');
+}
+
+const partitionOf = (node: string) => `is partitioned: \`devcluster node heal ${node}\` reconnects it`;
+
+function describeDown(names: readonly string[]): string {
   const last = names.at(-1);
   return names.length > 1
     ? `${names.slice(0, -1).join(', ')} and ${last} are down: \`devcluster start\` brings them back`
     : `${last} is down: \`devcluster start ${last}\` brings it back`;
 }
 
-export function describeAway({ host, node, hasLeft, holds }: Away): string {
+export function describeAway({ host, node, hasLeft, isPartitioned, holds }: Away): string {
   if (hasLeft)
     return `its ${holds} is on ${host}, which has left the cluster: \`devcluster up\` with the same nodes as before brings it back`;
   const place = `its ${holds} is on ${node ?? host}, which`;
+  if (isPartitioned && node) return `${place} ${partitionOf(node)}`;
   return node === undefined
     ? `${place} Mesos can't reach`
     : `${place} is down: \`devcluster start ${node}\` brings it back`;

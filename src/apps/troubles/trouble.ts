@@ -16,7 +16,7 @@ export interface Evidence {
   /** Finds out which nodes answer. @returns where tasks are */
   places?(): Promise<FindPlace | undefined>;
   /** The nodes and agents that are down, and whether no other has an agent. */
-  absent?(): Promise<{ names: readonly string[]; isAll: boolean }>;
+  absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
   /** The name of the node with a task's host and ports. */
   nodeAt?(host: string, ports: readonly number[]): string | undefined;
   /** Whether a host isn't one of the cluster's any more. */
@@ -65,7 +65,7 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
       const { awaits, on, first } = cause;
       if (awaits === anOffer) {
         const absent = await evidence.absent?.();
-        return absent?.isAll ? { kind: 'unplaced', reasons: [], absent: absent.names } : cause;
+        return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
       }
       if (on) return { kind: 'starting', awaits: `${awaits} on ${evidence.nodeAt?.(on.host, on.ports) ?? on.host}` };
       const fault = first && (await evidence.faultOf?.(first));
@@ -80,21 +80,27 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
       if (!away) {
         const totals = nodes.map(({ total }) => total);
         const tooLarge = lackOfRoom(wanted, totals) ?? lackOfPorts(fixedPorts(wanted), nodes);
-        const { names = [] } = (await evidence.absent?.()) ?? {};
+        const absent = await evidence.absent?.();
         const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
         const unused = nodes.map(({ free }) => free);
         const full = blamesRole ? lackOfRoom(wanted, unused, ' free') : undefined;
-        return { ...cause, tooLarge, ...(full && { full }), ...(names.length > 0 && { absent: names }) };
+        return { ...cause, tooLarge, ...(full && { full }), ...(absent && absentIn(absent)) };
       }
       const node = evidence.nodeAt?.(away.host, away.ports);
       // Its agent is back, and will soon make an offer or say what became of the task.
       if (nodes.some((each) => each.host === away.host && !lackOfPorts(away.ports, [each])))
         return { kind: 'starting', awaits: node ?? away.host };
-      return { ...cause, away: { ...away, node, hasLeft: evidence.hasLeft?.(away.host, away.ports) } };
+      const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
+      const hasLeft = evidence.hasLeft?.(away.host, away.ports);
+      return { ...cause, away: { ...away, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
     }
     default:
       return cause;
   }
+}
+
+function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {
+  return { ...(names.length > 0 && { absent: names }), ...(partitioned.length > 0 && { partitioned }) };
 }
 
 function toTrouble(app: Demand & { id: string }, cause: Cause, endOf: EndOf | undefined): Trouble {

@@ -85,8 +85,8 @@ async function runUntilEnd(context: Context<'job'>): Promise<number> {
 
 /** The nodes and agents that are down and could run a job, with the command that helps; '' if there are none. */
 async function whatIsDown({ cluster }: Destination): Promise<string> {
-  const names = cluster ? [...(await askLostNodes(cluster)(true))] : [];
-  return names.length > 0 ? describeAbsent(names) : '';
+  const lost = cluster && (await askLostNodes(cluster)(true));
+  return lost ? describeAbsent([...lost], lost.partitioned) : '';
 }
 
 /** Enough of a job's error output for a message with its stack trace. */

@@ -125,6 +125,15 @@ describe('why an app is not running', () => {
     });
   });
 
+  it('recommends `node heal` for a partitioned node, which `start` leaves as it is', async () => {
+    const room = [{ total: { cpus: 1, mem: 1 }, free: {} }];
+    const absent = async () => ({ names: ['node-2', 'node-3'], partitioned: ['node-3'], isAll: false });
+    const [db] = await findTroubles(only('/shop/db'), { lines, nodes: async () => room, absent });
+    expect(db?.sentence).toMatch(
+      /`devcluster start node-2` brings it back; node-3 is partitioned: `devcluster node heal node-3` reconnects it$/,
+    );
+  });
+
   it('is data too', async () => {
     const [crash] = await find(only('/crash'));
     expect(crash).toMatchObject({ kind: 'ended', starts: 31, nextTrySeconds: 33, hopeless: true });
