@@ -79,6 +79,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       ...namesForTasks(context),
       ...pagesThatRead(context),
       ...budgetVariables(config.budgets),
+      ...(engine === 'embedded' ? toVariables(timingOf('embedded agent', context)) : {}),
     },
     ...(runtime === 'docker' && engine === 'mesos' ? realAgent(context) : {}),
     url,

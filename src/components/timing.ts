@@ -31,6 +31,9 @@ export const timing = {
     registration_backoff_factor: ['10ms', '1secs'],
     gc_disk_headroom: [0, 0.1], // a laptop's disk is often nearly full; logs of failed tasks are kept nevertheless
   },
+  'embedded agent': {
+    earlyHealthChecks: ['true', 'false'], // a task can be healthy before the default delay of 15 s has passed
+  },
   marathon: {
     zk_session_timeout: [2000, 10_000], // until another instance leads
     min_revive_offers_interval: [100, 5000], // apps start as soon as offers arrive,

@@ -10,6 +10,8 @@ export interface ServerSettings {
    * waits for `agent_reregister_timeout`, which can't be less than ten minutes.
    */
   agentReturnMs: number;
+  /** Whether an agent probes a new task before the default delay of its health check has passed. */
+  earlyHealthChecks: boolean;
   /** Origins of the web pages that may read masters and agents by JSONP. The real ones answer every page. */
   jsonpPages: readonly string[];
   /** The URL of the node's console, to which browsers are sent. */
@@ -37,6 +39,7 @@ const words = (text: string) => text.split(' ');
 /** Each setting's variable, and how to read it. */
 const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text: string) => ServerSettings[S]] } = {
   agentReturnMs: ['DEVCLUSTER_AGENT_RETURN_MS', Number],
+  earlyHealthChecks: ['DEVCLUSTER_EARLY_HEALTH_CHECKS', (text) => text === 'true'],
   jsonpPages: ['DEVCLUSTER_JSONP_PAGES', words],
   consolePage: ['DEVCLUSTER_CONSOLE_PAGE', String],
   published: ['DEVCLUSTER_PUBLISHED', JSON.parse],

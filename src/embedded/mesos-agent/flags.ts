@@ -118,6 +118,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     executorShutdownGrace: shutdownGrace.text,
     // In the real agent, all agents of a machine share the default folder; ours must not share a cache.
     fetcherCacheDir: given.fetcher_cache_dir ? flags.fetcherCacheDir : resolve(workDir, 'fetch'),
+    earlyHealthChecks: readSettings(env).earlyHealthChecks ?? false,
     budgets: { ...defaultBudgets, ...readSettings(env).budgets },
     /** Whether tasks without a Docker image can run, as processes. */
     runsProcesses: containerizers.includes('mesos'),

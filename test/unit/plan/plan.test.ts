@@ -149,6 +149,12 @@ describe('timing', () => {
     expect([waits({}), waits({ timing: 'production' }), waits({}, 'mesos')]).toEqual([6000, undefined, undefined]);
   });
 
+  it('for development lets embedded agents probe new tasks early', () => {
+    const early = (raw: RawConfig, engine?: Engine) =>
+      readSettings(service(planOf(raw, engine), 'node-1', 'mesos-agent').env).earlyHealthChecks;
+    expect([early({}), early({ timing: 'production' }), early({}, 'mesos')]).toEqual([true, undefined, undefined]);
+  });
+
   it("for production leaves the programs' own defaults", () => {
     const plan = planOf({ timing: 'production' });
     expect(flag(service(plan, 'node-1', 'mesos-master'), 'zk_session_timeout')).toBeUndefined();

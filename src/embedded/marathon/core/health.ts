@@ -1,5 +1,5 @@
 import type { AppHealthCheck, Health } from '../../../protocols/marathon/types.ts';
-import { firstPauseMs, longerPause } from '../model/first-pauses.ts';
+import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
 import { afterFailure, afterSuccess, firstHealth, overall } from '../model/health.ts';
 import { type Instance, isAway, launchOf } from '../model/instance.ts';
 import { healthTarget, isMarathonCheck, probeUrl } from '../model/probe-target.ts';

@@ -1,5 +1,5 @@
 import type { PathId, ReadinessCheckResult } from '../../../protocols/marathon/types.ts';
-import { firstPauseMs, longerPause } from '../model/first-pauses.ts';
+import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
 import type { Instance } from '../model/instance.ts';
 import { probeUrl, readinessTarget } from '../model/probe-target.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';

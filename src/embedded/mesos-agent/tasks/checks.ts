@@ -1,8 +1,9 @@
 import type { CheckInfo, HealthCheck } from '../../../protocols/mesos/types.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
 import { systemCode } from '../../../support/errors.ts';
+import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
 import type { Environment } from './environment.ts';
-import { type Health, healthSettings, judge } from './health.ts';
+import { defaultDelayMs, type Health, healthSettings, judge } from './health.ts';
 import { offNetwork, type ProbeResult, type Prober, type ProbeTarget } from './probe.ts';
 
 /** The result of a probe that ends this long after its time limit is ignored. */
@@ -21,6 +22,8 @@ export interface CheckContext {
   directory: string;
   /** A process of the task, whose file system they use. */
   pid?: number;
+  /** Whether health checks with the default delay probe during it. Only a success counts then. */
+  probesEarly?: boolean | undefined;
 }
 
 /**
@@ -43,19 +46,53 @@ export function startHealthCheck(
     initializing: start.last === undefined,
     failures: start.last === false ? 1 : 0,
   };
-  const delayMs = start.runningForMs > 0 ? 0 : settings.delayMs;
-  return repeat(clock, delayMs, settings.intervalMs, async (signal) => {
-    const began = clock.monotonic();
-    const success = await prober
+  const probe = (signal: AbortSignal) =>
+    prober
       .probe(target, settings.timeoutMs, signal)
       .then(isHealthy, (error) => (systemCode(error) === offNetwork ? undefined : false));
-    if (signal.aborted || success === undefined) return;
-    // This process was blocked or the laptop suspended, so the task isn't to blame.
-    if (!success && clock.monotonic() - began > settings.timeoutMs + lateProbeMs) return;
+  const count = (success: boolean) => {
     const verdict = judge(health, success, clock.monotonic(), settings.maxFailures);
     health = verdict.health;
     if (verdict.healthy !== undefined) report(verdict.healthy, verdict.kill === true);
+  };
+  const isEarly = context.probesEarly === true && settings.delayMs === defaultDelayMs;
+  const delayMs = start.runningForMs > 0 && !isEarly ? 0 : Math.max(0, settings.delayMs - start.runningForMs);
+  const early =
+    isEarly && delayMs > 0 && start.last === undefined
+      ? untilFirstSuccess(clock, settings.intervalMs, probe, () => count(true))
+      : undefined;
+  const regular = repeat(clock, delayMs, settings.intervalMs, async (signal) => {
+    early?.stop();
+    const began = clock.monotonic();
+    const success = await probe(signal);
+    if (signal.aborted || success === undefined) return;
+    // This process was blocked or the laptop suspended, so the task isn't to blame.
+    if (!success && clock.monotonic() - began > settings.timeoutMs + lateProbeMs) return;
+    count(success);
   });
+  return {
+    stop() {
+      early?.stop();
+      regular.stop();
+    },
+  };
+}
+
+/** Probes with growing pauses, and ignores failures. */
+function untilFirstSuccess(
+  clock: Clock,
+  longestPauseMs: number,
+  probe: (signal: AbortSignal) => Promise<boolean | undefined>,
+  onSuccess: () => void,
+): RunningCheck {
+  let pauseMs = firstPauseMs;
+  const nextPause = () => (pauseMs = Math.max(firstPauseMs, Math.min(longerPause(pauseMs), longestPauseMs)));
+  const running = repeat(clock, firstPauseMs, nextPause, async (signal) => {
+    if (!(await probe(signal)) || signal.aborted) return;
+    running.stop();
+    onSuccess();
+  });
+  return running;
 }
 
 function healthTarget(check: HealthCheck, context: CheckContext): ProbeTarget | undefined {
@@ -137,14 +174,14 @@ function toCheckStatus(result: ProbeResult): CheckStatus {
 function repeat(
   clock: Clock,
   delayMs: number,
-  intervalMs: number,
+  pauseMs: number | (() => number),
   once: (signal: AbortSignal) => Promise<void>,
 ): RunningCheck {
   const stopped = new AbortController();
   let cancel: Cancel = clock.after(delayMs, run);
   function run() {
     void once(stopped.signal).then(() => {
-      if (!stopped.signal.aborted) cancel = clock.after(intervalMs, run);
+      if (!stopped.signal.aborted) cancel = clock.after(typeof pauseMs === 'number' ? pauseMs : pauseMs(), run);
     });
   }
   return {

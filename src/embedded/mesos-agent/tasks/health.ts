@@ -25,10 +25,12 @@ export interface HealthSettings {
   maxFailures: number;
 }
 
+export const defaultDelayMs = 15_000;
+
 /** The settings of a check, with the defaults of its protobuf. */
 export function healthSettings(check: HealthCheck): HealthSettings {
   return {
-    delayMs: (check.delay_seconds ?? 15) * 1000,
+    delayMs: check.delay_seconds === undefined ? defaultDelayMs : check.delay_seconds * 1000,
     intervalMs: (check.interval_seconds ?? 10) * 1000,
     timeoutMs: (check.timeout_seconds ?? 20) * 1000,
     graceMs: (check.grace_period_seconds ?? 10) * 1000,

@@ -99,6 +99,8 @@ export interface LifeOptions {
   spec: TaskSpec;
   body: TaskBody;
   clock: Clock;
+  /** See `CheckContext`. */
+  probesEarly?: boolean;
   sendUpdate: (update: TaskUpdate) => void;
   /** Stores that the task is killed, for the next agent. */
   noteKill: (kill: Kill) => void;
@@ -168,7 +170,11 @@ async function begin(life: TaskLife): Promise<void> {
   const known = task.statuses.findLast(({ state }) => state === 'TASK_RUNNING');
   reportOnce(life, 'TASK_STARTING');
   reportOnce(life, 'TASK_RUNNING', data === undefined ? {} : { data });
-  life.checks.start(checks, known?.healthy, resumed ? runningForMs(life, started) : 0);
+  life.checks.start(
+    { ...checks, probesEarly: life.probesEarly },
+    known?.healthy,
+    resumed ? runningForMs(life, started) : 0,
+  );
   // The kill came during the start, or an earlier agent began it.
   if (life.killed) carryOut(life, life.killed);
 }

@@ -59,6 +59,7 @@ function follow(
     spec,
     body: docker && spec.inDocker ? docker.task(spec) : processTask(tools, spec),
     clock: tools.clock,
+    probesEarly: agent.flags.earlyHealthChecks,
     sendUpdate: (update) => sendUpdate(agent, task, update),
     noteKill(killed) {
       if (isKnown(agent, task))
