@@ -2,12 +2,15 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-const names = ['processes', 'docker', 'real', 'fixture', 'marathon', 'zookeeper', 'console', 'storm'];
+const names = ['processes', 'docker', 'real', 'fixture', 'marathon', 'zookeeper', 'console', 'storm', 'logs', 'watch'];
 const args = process.argv.slice(2);
-const name = /^[a-z]/.test(args[0] ?? '') ? args.shift() : names[0];
-if (!names.includes(name)) {
+const chosen = /^[a-z]/.test(args[0] ?? '') ? [args.shift()] : ['processes', 'logs', 'watch'];
+if (!names.includes(chosen[0])) {
   console.error(`usage: npm run bench [${names.join('|')}] [-- OPTIONS]`);
   process.exit(2);
 }
-const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
-process.exit(spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1);
+for (const name of chosen) {
+  const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
+  const { status } = spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
+}

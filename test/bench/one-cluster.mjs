@@ -1,0 +1,34 @@
+// A cluster of local processes for one benchmark, and the table of its figures.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { bin, run, until } from './measure.mjs';
+
+/** @param config the text of its devcluster.yml */
+export async function withCluster(config, measure) {
+  const folder = mkdtempSync(join(tmpdir(), 'bench-devcluster-'));
+  const env = { ...process.env, XDG_STATE_HOME: folder, DEVCLUSTER_NAME: 'bench', DEVCLUSTER_RUNTIME: 'process' };
+  const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd: folder });
+  const report = (what, value, unit, aim = '') =>
+    console.log(`${what.padEnd(56)}  ${`${value.toFixed(value < 10 ? 3 : 1)} ${unit}`.padEnd(9)}  ${aim}`.trimEnd());
+  writeFileSync(join(folder, 'devcluster.yml'), config);
+  try {
+    await devcluster('up', '--no-samples');
+    const { endpoints } = JSON.parse((await devcluster('status', '--json')).stdout);
+    await measure({ folder, env, endpoints, report, addApp: (app) => addApp(endpoints.marathon, app) });
+    report('load average', loadavg()[0], '');
+  } finally {
+    await devcluster('down').catch(() => {});
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function addApp(marathon, app) {
+  const body = JSON.stringify({ cpus: 0.1, mem: 32, ...app });
+  await fetch(`${marathon}/v2/apps`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body });
+  await until(
+    async () => (await fetch(`${marathon}/v2/apps/${app.id}`)).json(),
+    (answer) => answer.app?.tasksRunning === 1,
+    100,
+  );
+}
