@@ -1,10 +1,10 @@
-import { maxReadBytes } from '../protocols/mesos/files.ts';
+import { maxReadBytes, rawRead } from '../protocols/mesos/files.ts';
 import { fixedMasters } from '../protocols/mesos/masters.ts';
 import { createDriver, type Driver, type DriverOptions } from '../protocols/mesos/scheduler/driver.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import { systemClock } from '../support/clock.ts';
 import { DevclusterError } from '../support/errors.ts';
-import type { HttpReply } from '../support/http-client.ts';
+import type { HttpCall, HttpReply } from '../support/http-client.ts';
 import { silentLogger } from '../support/logger.ts';
 import { createNetwork } from '../support/network.ts';
 import { askAny, authorization, type Endpoint } from './http.ts';
@@ -71,10 +71,18 @@ export interface MesosClient {
   sandbox(taskId: string, state?: MasterState): Promise<Sandbox>;
   /** At most 64 KiB from `offset`; a negative offset gives the file's size as `offset` and no data. */
   read(sandbox: Sandbox, file: string, offset: number, length?: number): Promise<{ offset: number; data: string }>;
+  /** Like `read`, but up to 1 MiB as bytes; undefined if the agent only returns text. @internal */
+  readRaw(sandbox: Sandbox, file: string, offset: number, length: number): Promise<RawPage | undefined>;
   /** When a file in it was last changed, in milliseconds since 1970; undefined if it doesn't exist. */
   modifiedAt(sandbox: Sandbox, file: string): Promise<number | undefined>;
   /** Subscribes a framework, and again when another master becomes the leader. @internal */
   subscribe(options: FrameworkOptions): FrameworkLink;
+}
+
+/** @internal */
+interface RawPage {
+  offset: number;
+  data: Buffer;
 }
 
 /** @internal */
@@ -118,8 +126,6 @@ export function createMesosClient(
     if (reply.status !== 200) throw mesosError('GET /state: the Mesos master answered', reply);
     return JSON.parse(reply.body.toString('utf8')) as MasterState;
   };
-  const askAgent = (url: string, path: string) =>
-    askAny(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path);
   return {
     state,
     async teardown(frameworkId) {
@@ -145,7 +151,7 @@ export function createMesosClient(
       if (!task || !agent)
         throw new DevclusterError('notFound', 'NO_SUCH_TASK', `Mesos knows no task '${taskId}' on a running agent`);
       const url = agentUrl(agent);
-      const reply = await askAgent(url, '/state');
+      const reply = await askAgent(endpoint, url, '/state');
       const agentState = JSON.parse(reply.body.toString('utf8')) as {
         frameworks?: AgentFramework[];
         completed_frameworks?: AgentFramework[];
@@ -167,25 +173,51 @@ export function createMesosClient(
       return { agentUrl: url, directory: `${executor.directory}${folder}`, taskId };
     },
     async modifiedAt({ agentUrl: url, directory }, file) {
-      const reply = await askAgent(url, `/files/browse?path=${encodeURIComponent(directory)}`);
+      const reply = await askAgent(endpoint, url, `/files/browse?path=${encodeURIComponent(directory)}`);
       if (reply.status !== 200) return undefined;
       const files = JSON.parse(reply.body.toString('utf8')) as { path: string; mtime: number }[];
       const entry = files.find(({ path }) => path === `${directory}/${file}`);
       return entry && entry.mtime * 1000;
     },
     subscribe: (options) => subscribe(endpoint, options),
+    ...fileReaders(endpoint),
+  };
+}
+
+function askAgent(endpoint: Endpoint, url: string, path: string, call?: HttpCall): Promise<HttpReply> {
+  return askAny(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path, call);
+}
+
+function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> {
+  /** URLs of agents that have answered a request for bytes with JSON. */
+  const textOnly = new Set<string>();
+  /** @returns undefined if the file doesn't exist */
+  const ask = async (sandbox: Sandbox, file: string, offset: number, length: number, call?: HttpCall) => {
+    const path = encodeURIComponent(`${sandbox.directory}/${file}`);
+    const query = `path=${path}&offset=${Math.max(-1, offset)}&length=${length}`;
+    const reply = await askAgent(endpoint, sandbox.agentUrl, `/files/read?${query}`, call);
+    if (reply.status === 404) return undefined;
+    if (reply.status === 200) return reply;
+    throw new DevclusterError(
+      'unexpected',
+      'MESOS_ERROR',
+      `reading ${file} of ${sandbox.taskId}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}`,
+    );
+  };
+  return {
     async read(sandbox, file, offset, length = maxReadBytes) {
-      const path = encodeURIComponent(`${sandbox.directory}/${file}`);
-      const query = `path=${path}&offset=${Math.max(-1, offset)}&length=${length}`;
-      const reply = await askAgent(sandbox.agentUrl, `/files/read?${query}`);
-      if (reply.status === 404) return { offset: 0, data: '' };
-      if (reply.status !== 200)
-        throw new DevclusterError(
-          'unexpected',
-          'MESOS_ERROR',
-          `reading ${file} of ${sandbox.taskId}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}`,
-        );
+      const reply = await ask(sandbox, file, offset, length);
+      if (!reply) return { offset: 0, data: '' };
       return JSON.parse(reply.body.toString('utf8')) as { offset: number; data: string };
+    },
+    async readRaw(sandbox, file, offset, length) {
+      if (textOnly.has(sandbox.agentUrl)) return undefined;
+      const reply = await ask(sandbox, file, offset, length, { headers: { Accept: rawRead.type } });
+      if (!reply) return { offset, data: Buffer.alloc(0) };
+      const answered = reply.headers[rawRead.offsetHeader];
+      if (answered !== undefined) return { offset: Number(answered), data: reply.body };
+      textOnly.add(sandbox.agentUrl);
+      return undefined;
     },
   };
 }

@@ -1,5 +1,6 @@
 import { checkThere, createTaskFinder, findTask, liveTasks } from '../apps/tasks/app-tasks.ts';
-import { readTaskLogs, type TaskLine } from '../apps/tasks/logs.ts';
+import { readTaskLogs } from '../apps/tasks/logs.ts';
+import type { OnLines } from '../apps/tasks/stream-reader.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import type { LogQuery } from '../runtime/types.ts';
 import { type Destination, mesosAt } from './destination.ts';
@@ -25,11 +26,15 @@ export async function readOutput(
   destination: Destination,
   selection: TaskSelection,
   query: LogQuery & { stderrOnly?: boolean | undefined; onUnreachable?: (error: unknown) => void },
-  onLine: (line: TaskLine) => void,
+  onLines: OnLines,
 ): Promise<void> {
   const mesos = await mesosAt(destination, 'Read the output in its web interface.');
   const tasks = await finderOf(destination, mesos, selection);
-  await readTaskLogs(mesos, { ...query, streams: query.stderrOnly ? ['stderr'] : ['stdout', 'stderr'], tasks }, onLine);
+  await readTaskLogs(
+    mesos,
+    { ...query, streams: query.stderrOnly ? ['stderr'] : ['stdout', 'stderr'], tasks },
+    onLines,
+  );
 }
 
 async function finderOf(

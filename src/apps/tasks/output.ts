@@ -1,7 +1,7 @@
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
 import { retry, sleep } from '../../support/retry.ts';
 import { droppedNotice, readPiece, withoutAgentLines } from './files.ts';
-import { readerOf } from './logs.ts';
+import { readerOf } from './stream-reader.ts';
 
 export type OnOutput = (text: string, stream: 'stdout' | 'stderr') => void;
 
@@ -29,29 +29,38 @@ export async function copyTaskOutput(
   );
   for (;;) {
     const isLast = last;
-    await Promise.all(files.map((copy) => copy())).catch((error: unknown) => {
-      // The task may outlive a restart of its agent.
-      if (isLast) throw error;
-    });
+    const copied = await Promise.all(
+      files.map((copy) =>
+        copy().catch((error: unknown) => {
+          // The task may outlive a restart of its agent.
+          if (isLast) throw error;
+          return false;
+        }),
+      ),
+    );
+    if (copied.includes(true)) continue;
     if (isLast) return;
     await Promise.race([end, sleep(readAgainMs)]);
   }
 }
 
-/** @returns a function that passes on what was written since the last call */
+/** A stream that never pauses must not hold back the other one. */
+const piecesPerTurn = 16;
+
+/** @returns a function that passes on what was written since the last call, and tells whether more may be waiting */
 function copier(
   mesos: MesosClient,
   sandbox: Sandbox,
   stream: 'stdout' | 'stderr',
   onOutput: OnOutput,
-): () => Promise<void> {
+): () => Promise<boolean> {
   const read = readerOf(mesos, sandbox);
   let offset = 0;
   let isInLine = false;
   return async () => {
-    for (;;) {
+    for (let pieces = 0; pieces < piecesPerTurn; pieces++) {
       const { text, next, dropped } = await readPiece(read, stream, offset);
-      if (next === offset) return;
+      if (next === offset) return false;
       offset = next;
       if (dropped > 0) {
         // The rest of this line is gone, and the next output is no part of it.
@@ -64,5 +73,6 @@ function copier(
       isInLine = !own.endsWith('\n');
       onOutput(own, stream);
     }
+    return true;
   };
 }

@@ -6,7 +6,7 @@ import type { Destination } from '../../operations/destination.ts';
 import { readOutput, selectionOf, type TaskSelection } from '../../operations/logs.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
-import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -56,9 +56,12 @@ async function taskLogs(context: Context<'logs'>, destination: Destination, sele
   const print = taskLinePrinter(context);
   const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
   let silent = true;
-  await readOutput(destination, selection, { ...query, stderrOnly: context.options.stderr, onUnreachable }, (line) => {
+  await readOutput(destination, selection, { ...query, stderrOnly: context.options.stderr, onUnreachable }, (lines) => {
     silent = false;
-    print(line);
+    return print(lines);
+  }).catch((error: unknown) => {
+    // Nobody reads the rest, as in `devcluster logs /web | head`.
+    if (!['EPIPE', 'ECONNRESET'].includes(systemCode(error) ?? '')) throw error;
   });
   if (!silent || context.signal.aborted) return;
   const name = 'app' in selection ? selection.app : selection.task;

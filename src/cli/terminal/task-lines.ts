@@ -1,16 +1,33 @@
 import { shortId } from '../../apps/deployments/instance-progress.ts';
-import type { TaskLine } from '../../apps/tasks/logs.ts';
+import type { TaskLines } from '../../apps/tasks/stream-reader.ts';
 import type { CommandContext } from '../spec.ts';
+import { jsonText } from './output.ts';
 import { createSourceColors } from './source-colors.ts';
+import { textFor } from './style.ts';
 
-/** Prints the output of tasks, each line after the name of its task; lines from stderr are marked. */
-export function taskLinePrinter({ output }: Pick<CommandContext, 'output'>): (line: TaskLine) => void {
+/**
+ * Prints the output of tasks, each line after the name of its task; lines from stderr are marked.
+ * @returns a function that writes its lines at once. It resolves when `stdout` has taken them, and rejects if it can't.
+ */
+export function taskLinePrinter(
+  { output }: Pick<CommandContext, 'output'>,
+  stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
+): (lines: TaskLines) => Promise<void> {
   const paint = createSourceColors(output.color);
-  return ({ taskId, stream, text, dropped }) =>
-    output.event(
-      { source: taskId, stream, text, ...(dropped === undefined ? {} : { dropped }) },
-      `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} ${text}`,
-    );
+  const format = ({ taskId, stream, lines }: TaskLines) => {
+    const prefix = `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;
+    // A task's colours must end with their line.
+    if (stdout.isTTY) return lines.map((line) => textFor(stdout, `${prefix}${line}\n`, output.color)).join('');
+    return `${prefix}${lines.join(`\n${prefix}`)}\n`;
+  };
+  return (lines) =>
+    new Promise((resolve, reject) => {
+      stdout.write(output.json ? jsonLines(lines) : format(lines), (error) => (error ? reject(error) : resolve()));
+    });
+}
+
+function jsonLines({ taskId, stream, lines, dropped }: TaskLines): string {
+  return lines.map((text) => `${jsonText({ source: taskId, stream, text, dropped })}\n`).join('');
 }
 
 /** `shop_web.instance-<uuid>._app.1` → `shop_web.1a2b3c4d`; for a pod, with the name of the container. */

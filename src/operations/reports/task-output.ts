@@ -1,5 +1,6 @@
 import { isTaskOf } from '../../apps/tasks/app-tasks.ts';
-import { lastLinesOfStream, type TaskLine } from '../../apps/tasks/logs.ts';
+import { lastLinesOfStream } from '../../apps/tasks/logs.ts';
+import type { TaskLines } from '../../apps/tasks/stream-reader.ts';
 import type { MasterState, MesosClient, Sandbox, TaskState } from '../../clients/mesos.ts';
 import { ifFound, messageOf } from '../../support/errors.ts';
 import { untilAborted } from '../../support/settle.ts';
@@ -7,7 +8,7 @@ import { untilAborted } from '../../support/settle.ts';
 /** The last lines of one of a task's streams. */
 export interface TaskOutput {
   taskId: string;
-  stream: TaskLine['stream'];
+  stream: TaskLines['stream'];
   /** One text, since a secret may have several lines. */
   text: string;
   /** The latest time at which the last line can have been written, in milliseconds since 1970. */
@@ -23,7 +24,7 @@ const mostLines = 500;
 
 /** The output in a task's sandbox; empty streams are left out. */
 export async function readSandboxOutput(mesos: MesosClient, sandbox: Sandbox): Promise<TaskOutput[]> {
-  const read = async (stream: TaskLine['stream']): Promise<TaskOutput[]> => {
+  const read = async (stream: TaskLines['stream']): Promise<TaskOutput[]> => {
     const lines = await lastLinesOfStream(mesos, sandbox, stream, mostLines);
     if (lines.length === 0) return [];
     // Agents report whole seconds.

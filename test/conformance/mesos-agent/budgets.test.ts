@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, realpath, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { readTaskLogs, type TaskLine } from '../../../src/apps/tasks/logs.ts';
+import { readTaskLogs } from '../../../src/apps/tasks/logs.ts';
 import { copyTaskOutput } from '../../../src/apps/tasks/output.ts';
-import type { MesosClient } from '../../../src/clients/mesos.ts';
+import { createMesosClient, type MasterState, type MesosClient } from '../../../src/clients/mesos.ts';
 import { type Budgets, endedSandboxesPath } from '../../../src/protocols/budgets.ts';
 import { toVariables } from '../../../src/protocols/server-settings.ts';
 import { httpJson } from '../../../src/support/http-client.ts';
@@ -42,15 +42,16 @@ describe('output over its budget', () => {
     });
 
   function clientOf(agent: TestAgent, directory: string): MesosClient {
-    const read: MesosClient['read'] = async (_sandbox, file, offset, length = 65_536) =>
-      (await agent.get(`/files/read?path=${directory}/${file}&offset=${offset}&length=${length}`)).json;
-    return { read, state: async () => ({}), sandbox: async (taskId: string) => ({ taskId }) } as unknown as MesosClient;
+    const sandbox = async (taskId: string) => ({ taskId, directory, agentUrl: agent.url });
+    return { ...createMesosClient({ urls: [] }), state: async () => ({}) as MasterState, sandbox };
   }
 
-  async function logsOf(mesos: MesosClient, tail?: number): Promise<TaskLine[]> {
-    const seen: TaskLine[] = [];
+  async function logsOf(mesos: MesosClient, tail?: number) {
+    const seen: { text: string; dropped: number | undefined }[] = [];
     const options = { follow: false, signal: new AbortController().signal, tasks: async () => [{ id: 'noisy' }] };
-    await readTaskLogs(mesos, { ...options, tail, streams: ['stdout'] }, (line) => seen.push(line));
+    await readTaskLogs(mesos, { ...options, tail, streams: ['stdout'] }, ({ lines, dropped }) => {
+      for (const text of lines) seen.push({ text, dropped });
+    });
     return seen;
   }
 
@@ -69,6 +70,11 @@ describe('output over its budget', () => {
     expect(kept.every(({ text }, i) => text === String(first + dropped + i))).toBe(true);
     expect((await logsOf(mesos, 2)).map(({ text }) => text)).toEqual(['1399998', '1399999']);
     expect((await logsOf(mesos, 300_000))[0]).toEqual(notice);
+    expect(await logsOf(mesos, kept.length)).toHaveLength(kept.length);
+    const raw = await mesos.readRaw(await mesos.sandbox('noisy'), 'stdout', 0, 1e9);
+    expect([raw?.offset, raw?.data.length]).toEqual([dropped * 8, kept.length * 8]);
+    const asText = await logsOf({ ...mesos, readRaw: async () => undefined });
+    expect([asText[0], asText.length]).toEqual([notice, kept.length + 1]);
 
     const text = kept.map((line) => `${line.text}\n`).join('');
     expect((await agent.get(`/files/download?path=${sandbox}/stdout`)).text === text).toBe(true);

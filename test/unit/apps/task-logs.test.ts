@@ -8,8 +8,9 @@ import type { MesosClient, Sandbox } from '../../../src/clients/mesos.ts';
 const sandbox = {} as Sandbox;
 
 /** The files API over some bytes. */
-function files(bytes: Buffer): Pick<MesosClient, 'read'> {
+function files(bytes: Buffer): Pick<MesosClient, 'read' | 'readRaw'> {
   return {
+    readRaw: async () => undefined,
     read: async (_sandbox, _file, offset, length = 65_536) =>
       offset < 0
         ? { offset: bytes.length, data: '' }
@@ -60,10 +61,15 @@ describe('the output of a task', () => {
       if (offset < 0) return { offset: size, data: '' };
       return { offset, data: 'yes yes yes\n'.repeat(6000).slice(offset % 12, (offset % 12) + 65_536) };
     };
-    const mesos = { read, state: async () => ({}), sandbox: async () => sandbox } as unknown as MesosClient;
+    const mesos = {
+      read,
+      readRaw: async () => undefined,
+      state: async () => ({}),
+      sandbox: async () => sandbox,
+    } as unknown as MesosClient;
     const seen = new Set<string>();
     const options = { follow: false, signal: new AbortController().signal, tasks: async () => [{ id: 'a' }] };
-    await readTaskLogs(mesos, { ...options, streams: ['stdout'] }, ({ text }) => seen.add(text));
+    await readTaskLogs(mesos, { ...options, streams: ['stdout'] }, ({ lines }) => lines.map((text) => seen.add(text)));
     expect([...seen]).toEqual(['yes yes yes']);
   });
 
@@ -85,7 +91,7 @@ describe('the output of a task', () => {
     const signal = new AbortController().signal;
     const seen: string[] = [];
     const options = { tail: 3, follow: false, streams: ['stdout'], signal, tasks } as const;
-    await readTaskLogs(mesos, options, ({ text }) => seen.push(text));
+    await readTaskLogs(mesos, options, ({ lines }) => seen.push(...lines));
     expect(seen).toEqual([line(99_998), line(99_999), 'unfinished']);
     expect(read).toBeLessThan(bytes.length / 10);
   });
@@ -106,7 +112,7 @@ it('only what was written since a time is shown, as far as lines tell it', async
     const signal = new AbortController().signal;
     const tasks = async () => [task];
     const options = { since: Date.parse(since), follow: false, streams: ['stdout'], signal, tasks } as const;
-    await readTaskLogs(mesos, options, (line) => seen.push(line.text));
+    await readTaskLogs(mesos, options, ({ lines }) => seen.push(...lines));
     return seen;
   };
   const timed = '2026-01-02T03:01:00Z a\n[02/Jan/2026:03:05:00 +0000] b\n  more of b\n2026-01-02 03:06:00,5+00:00 c\n';

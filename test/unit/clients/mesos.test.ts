@@ -25,3 +25,21 @@ it('finds the sandbox of each start of a pod, although all share their executorâ
     server.close();
   }
 });
+
+it('asks an agent for bytes only once if it answers with JSON, as upstream agents and older nodes do', async () => {
+  let requests = 0;
+  const server = createServer((_request, response) =>
+    response.end(JSON.stringify({ offset: 0, data: `${++requests}` })),
+  );
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  try {
+    const agentUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const read = [{ agentUrl, directory: '/run', taskId: 'a' }, 'stdout', 0, 100] as const;
+    const mesos = createMesosClient({ urls: [] });
+    expect([await mesos.readRaw(...read), await mesos.readRaw(...read)]).toEqual([undefined, undefined]);
+    expect(await mesos.read(...read)).toEqual({ offset: 0, data: '2' });
+  } finally {
+    server.closeAllConnections();
+    server.close();
+  }
+});

@@ -1,7 +1,7 @@
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, opendir, readFile } from 'node:fs/promises';
 import { dirname, join, normalize, relative } from 'node:path';
-import { maxReadBytes } from '../../../protocols/mesos/files.ts';
+import { maxReadBytes, wholeCharacters } from '../../../protocols/mesos/files.ts';
 import { taskRecordFile } from '../../../protocols/mesos/task-record.ts';
 import type { Clock } from '../../../support/clock.ts';
 import { openRegular } from '../../../support/files.ts';
@@ -42,10 +42,15 @@ export interface Files {
   /** Lists a folder, or only some entries if there are very many. A link out of the root is shown as a link. */
   browse(path: string): Promise<FileInfo[]>;
   /**
-   * Reads at most 16 pages; without an offset only the size. If the output at the offset was dropped, it reads the
-   * oldest that is left.
+   * Reads at most `most` bytes, by default 16 pages; without an offset only the size. If the output at the offset was
+   * dropped, it reads the oldest that is left.
    */
-  read(path: string, offset: number | undefined, length: number | undefined): Promise<Page & { size: number }>;
+  read(
+    path: string,
+    offset: number | undefined,
+    length: number | undefined,
+    most?: number,
+  ): Promise<Page & { size: number }>;
   /** Opens a file for sending all that it has; the caller closes it. */
   open(path: string): Promise<OpenFile>;
 }
@@ -124,11 +129,11 @@ export function createFiles(
     return { file: await openRegular(real).catch(notFound), real, size: stats.size };
   };
 
-  const read = async (path: string, offset: number | undefined, length = maxReadBytes) => {
+  const read = async (path: string, offset: number | undefined, length: number) => {
     const { file, real, size } = await open(path, 'read');
     try {
       if (offset === undefined || offset >= size) return { data: Buffer.alloc(0), offset: offset ?? size, size };
-      return await readKept(file, real, offset, length);
+      return await readKept(file, real, offset, Math.min(length, Math.max(maxReadBytes, size - offset)));
     } finally {
       await file.close();
     }
@@ -137,7 +142,8 @@ export function createFiles(
   return {
     roots,
     browse: (path) => inTurn(async () => list(await resolve(path), path)),
-    read: (path, offset, length) => inTurn(() => read(path, offset, length)),
+    read: (path, offset, length, most = maxReadBytes) =>
+      inTurn(() => read(path, offset, Math.min(length ?? most, most))),
     async open(path) {
       const { file, real, size } = await inTurn(() => open(path, 'download'));
       const start = startOf(real, size);
@@ -145,7 +151,9 @@ export function createFiles(
         size: size - start,
         async *pages() {
           for (let at = start; at < size; ) {
-            const { data: page, offset } = await inTurn(() => readKept(file, real, at, size - at));
+            const { data: page, offset } = await inTurn(() =>
+              readKept(file, real, at, Math.min(maxReadBytes, size - at)),
+            );
             if (page.length === 0 || offset !== at) throw new Error(`${path} was truncated`);
             yield page;
             at += page.length;
@@ -185,8 +193,7 @@ async function readKept(file: FileHandle, path: string, from: number, length: nu
 }
 
 async function readPage(file: FileHandle, offset: number, length: number): Promise<Buffer> {
-  const wanted = Math.min(length, maxReadBytes);
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(wanted), 0, wanted, offset);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, offset);
   return buffer.subarray(0, bytesRead);
 }
 
@@ -279,14 +286,5 @@ export function modeText(mode: number): string {
  * that continues at the offset plus the text's length in bytes reads every byte once.
  */
 export function pageText(data: Buffer, more: boolean): string {
-  if (!more) return data.toString('utf8');
-  for (let back = 1; back <= Math.min(3, data.length); back++) {
-    const byte = data[data.length - back]!;
-    if (byte < 0x80) break;
-    if (byte < 0xc0) continue;
-    const needs = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2;
-    if (needs > back && data.length > back) return data.toString('utf8', 0, data.length - back);
-    break;
-  }
-  return data.toString('utf8');
+  return data.toString('utf8', 0, more ? wholeCharacters(data) : data.length);
 }

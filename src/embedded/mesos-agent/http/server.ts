@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { endedSandboxesPath } from '../../../protocols/budgets.ts';
+import { maxRawReadBytes, rawRead } from '../../../protocols/mesos/files.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { readSettings } from '../../../protocols/server-settings.ts';
 import {
@@ -184,6 +185,10 @@ async function readFile(request: HttpRequest, files: Files, path: string): Promi
     if (value < 0) throw new FilesError(400, `Negative ${name} provided: ${text}.\n`);
     return value;
   };
+  if (request.headers.accept === rawRead.type) {
+    const { data, offset } = await files.read(path, number('offset'), number('length'), maxRawReadBytes);
+    return { status: 200, headers: { 'Content-Type': rawRead.type, [rawRead.offsetHeader]: `${offset}` }, body: data };
+  }
   const { data, offset, size } = await files.read(path, number('offset'), number('length'));
   // Without an offset the answer has the file's end, from where a reader can go on.
   const body = { data: pageText(data, offset + data.length < size), offset };

@@ -1,0 +1,174 @@
+import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
+import { maxRawReadBytes, maxReadBytes, type ReadFile, wholeCharacters } from '../../protocols/mesos/files.ts';
+import { droppedNotice, type Piece, readPiece, withoutAgentLines } from './files.ts';
+import { timeOfLine } from './line-time.ts';
+import { findTail, longestLine } from './tail.ts';
+
+/** Consecutive lines of one stream: at least one, and about 64 kB at most, unless a single line is longer. */
+export interface TaskLines {
+  taskId: string;
+  stream: 'stdout' | 'stderr';
+  lines: string[];
+  /** Set if the task didn't write this line: it says that so many bytes of older output were dropped. */
+  dropped?: number;
+}
+
+/** Reading continues when the result has settled, so a slow consumer doesn't cost memory. */
+export type OnLines = (lines: TaskLines) => unknown;
+
+export interface StreamOptions {
+  /** How many of the last lines to begin with; default: all. */
+  tail?: number | undefined;
+  since?: number | undefined;
+}
+
+/** The position in a task's `stdout` or `stderr`, and what has been read but not passed on. */
+export interface StreamReader extends StreamOptions {
+  readonly mesos: MesosClient;
+  readonly sandbox: Sandbox;
+  readonly stream: TaskLines['stream'];
+  readonly onLines: OnLines;
+  hasBegun: boolean;
+  offset: number;
+  /** The beginning of a line whose end hasn't been read. */
+  pending: string;
+  /** How many lines to leave out before the tail begins. */
+  skip: number;
+  /** How many more lines are wanted. */
+  left: number;
+  /** Whether the next line is still too old. */
+  isOld: boolean;
+  /** Dropped bytes, which are only mentioned if the line after them isn't too old. */
+  dropped: number;
+}
+
+export function createReader(
+  mesos: MesosClient,
+  sandbox: Sandbox,
+  stream: TaskLines['stream'],
+  options: StreamOptions,
+  onLines: OnLines,
+): StreamReader {
+  const position = { hasBegun: false, offset: 0, pending: '', skip: 0, left: Number.POSITIVE_INFINITY };
+  return { mesos, sandbox, stream, onLines, ...options, ...position, isOld: false, dropped: 0 };
+}
+
+/** Passes on the lines that the file has now. A task may write faster than this reads, so later ones are left out. */
+export async function readToEnd(reader: StreamReader): Promise<void> {
+  reader.left = reader.tail ?? reader.left;
+  let { piece, size } = await begin(reader, { countsUnfinished: true, length: maxRawReadBytes });
+  while (piece.next > reader.offset) {
+    await takePiece(reader, piece);
+    const lineStart = reader.offset - Buffer.byteLength(reader.pending);
+    if (lineStart >= size || reader.left === 0) return;
+    piece = await nextPiece(reader, reader.offset, Math.max(maxReadBytes, size - reader.offset));
+  }
+  await flush(reader);
+}
+
+/**
+ * Passes on the next whole lines of a file that is followed.
+ * @param length about how many bytes to read at most
+ * @returns whether more may be waiting
+ */
+export async function readSome(reader: StreamReader, length = maxRawReadBytes): Promise<boolean> {
+  const piece = reader.hasBegun
+    ? await nextPiece(reader, reader.offset, length)
+    : (await begin(reader, { countsUnfinished: false, length })).piece;
+  const bytes = piece.next - reader.offset;
+  await takePiece(reader, piece);
+  return bytes > maxReadBytes / 2;
+}
+
+/** The agent may drop the lines of a very fast writer between the search for them and their reading. */
+const tailAttempts = 5;
+
+/** Moves to the first wanted line. @returns the piece from there on, and the size that the file had */
+async function begin(
+  reader: StreamReader,
+  { countsUnfinished, length }: { countsUnfinished: boolean; length: number },
+): Promise<{ piece: Piece; size: number }> {
+  const { mesos, sandbox, stream, tail, since } = reader;
+  const read = readerOf(mesos, sandbox);
+  for (let attempt = 1; ; attempt++) {
+    const { offset: size } = await read(stream, -1);
+    let start = { offset: 0, skip: 0 };
+    if (since !== undefined && (await isUnchangedSince(reader, since))) start.offset = size;
+    else {
+      if (since !== undefined) reader.isOld = await hasTimes(read, stream, size);
+      if (tail !== undefined) start = await findTail(read, stream, { size, count: tail, countsUnfinished });
+    }
+    const piece = await nextPiece(reader, start.offset, Math.min(length, Math.max(maxReadBytes, size - start.offset)));
+    if (piece.dropped > 0 && start.offset > 0 && attempt < tailAttempts) continue;
+    Object.assign(reader, start, { hasBegun: true });
+    return { piece, size };
+  }
+}
+
+async function isUnchangedSince({ mesos, sandbox, stream }: StreamReader, time: number): Promise<boolean> {
+  // Agents report whole seconds.
+  return ((await mesos.modifiedAt(sandbox, stream)) ?? 0) + 1000 <= time;
+}
+
+async function hasTimes(read: ReadFile, file: string, size: number): Promise<boolean> {
+  const { data } = await read(file, Math.max(0, size - maxReadBytes));
+  return withoutAgentLines(data)
+    .split('\n')
+    .some((line) => timeOfLine(line) !== undefined);
+}
+
+async function nextPiece({ mesos, sandbox, stream }: StreamReader, from: number, length: number): Promise<Piece> {
+  const raw = await mesos.readRaw(sandbox, stream, from, length);
+  if (!raw) return readPiece(readerOf(mesos, sandbox), stream, from);
+  const bytes = wholeCharacters(raw.data);
+  return { text: raw.data.toString('utf8', 0, bytes), next: raw.offset + bytes, dropped: raw.offset - from };
+}
+
+async function takePiece(reader: StreamReader, { text, next, dropped }: Piece): Promise<void> {
+  reader.offset = next;
+  if (dropped > 0) {
+    await flush(reader);
+    reader.skip = 0;
+    reader.dropped = dropped;
+    if (!reader.isOld) await passNotice(reader);
+  }
+  for (let at = 0; at < text.length; at += maxReadBytes) {
+    const lines = text.slice(at, at + maxReadBytes).split('\n');
+    lines[0] = reader.pending + lines[0];
+    reader.pending = lines.pop() ?? '';
+    const skipped = Math.min(reader.skip, lines.length);
+    const wanted = lines.slice(skipped, skipped + reader.left);
+    reader.skip -= skipped;
+    reader.left -= wanted.length;
+    await pass(reader, wanted);
+  }
+  if (reader.pending.length > longestLine) await flush(reader);
+}
+
+/** Passes on a line although its end hasn't been read. */
+async function flush(reader: StreamReader): Promise<void> {
+  const { pending, skip, left } = reader;
+  reader.pending = '';
+  if (pending !== '' && skip === 0 && left > 0) await pass(reader, [pending]);
+}
+
+async function pass(reader: StreamReader, all: string[]): Promise<void> {
+  const { sandbox, stream, since = 0 } = reader;
+  const first = reader.isOld ? all.findIndex((line) => (timeOfLine(line) ?? 0) >= since) : 0;
+  if (all.length === 0) return;
+  if (first !== 0) reader.dropped = 0;
+  if (first < 0) return;
+  reader.isOld = false;
+  if (reader.dropped > 0) await passNotice(reader);
+  await reader.onLines({ taskId: sandbox.taskId, stream, lines: first === 0 ? all : all.slice(first) });
+}
+
+async function passNotice(reader: StreamReader): Promise<void> {
+  const { sandbox, stream, dropped } = reader;
+  reader.dropped = 0;
+  await reader.onLines({ taskId: sandbox.taskId, stream, lines: [droppedNotice(dropped, stream)], dropped });
+}
+
+export function readerOf(mesos: Pick<MesosClient, 'read'>, sandbox: Sandbox): ReadFile {
+  return (file, offset, length) => mesos.read(sandbox, file, offset, length);
+}
