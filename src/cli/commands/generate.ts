@@ -1,9 +1,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { type ScalarTag, stringify } from 'yaml';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { toYaml } from '../../support/yaml-text.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { clusterContext, openCluster } from '../open-cluster.ts';
@@ -63,7 +63,7 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
     const { composition } = await import('../../cluster/composition.ts');
     const { document, files } = await composition(clusterContext(context), config, context.env);
     const heading = `# The cluster '${config.name}' for docker-compose; see docs/docker.md of devcluster.`;
-    return { document, text: `${heading}\n${toYaml(document, 0)}`, beside: files };
+    return { document, text: `${heading}\n${toYaml(document)}`, beside: files };
   },
   /** The cluster's nodes for Ansible. */
   async inventory(context) {
@@ -78,23 +78,6 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
     const heading = `# Ansible inventory of the cluster '${plan.name}': ansible-playbook -i inventory.yml …`;
     return { document, text: `${heading}\n${toYaml(document)}` };
   },
-};
-
-/**
- * YAML that also readers of version 1.1 understand, such as Ansible: to them, `no` without quotes is false, and `12:30` a
- * number.
- */
-export function toYaml(document: unknown, lineWidth = 80): string {
-  return stringify(document, { compat: 'yaml-1.1', customTags: (tags) => [...tags, refusedByPython], lineWidth });
-}
-
-/** Text that Python's reader refuses without quotes: `=`, which has a meaning of its own in version 1.1, and tabs. */
-const refusedByPython: ScalarTag = {
-  tag: 'tag:yaml.org,2002:value',
-  default: true,
-  test: /^=$|\t/,
-  identify: () => false,
-  resolve: (text) => text,
 };
 
 /** Converts the configuration to the form of its file. */

@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import { toYaml } from '../../../src/cli/commands/generate.ts';
 import { sinceOption } from '../../../src/cli/commands/logs.ts';
 import { formatError, reportOf } from '../../../src/cli/errors.ts';
 import { createOutput, jsonText, writeNewFile } from '../../../src/cli/terminal/output.ts';
@@ -162,14 +160,6 @@ describe('progress', () => {
   ])('on %s: redrawn or not', (_, stdout, stderr, TERM, drawn) => {
     expect(canBeDrawnOn({ stdout, stderr, env: { TERM } })).toBe(drawn);
   });
-});
-
-it('generated YAML means the same in versions 1.1 and 1.2', () => {
-  const texts = ['no', 'Yes', 'on', 'n', '12:30', '1_000', '0644', '1.10', '2026-01-02', '~', '<<', 'a: b', 'plain'];
-  const document = { list: texts, map: Object.fromEntries(texts.map((text) => [text, text])), port: 80, off: false };
-  for (const version of ['1.1', '1.2'] as const) expect(parse(toYaml(document), { version })).toEqual(document);
-  // PyYAML refuses these without quotes.
-  expect(toYaml({ '=': '=', tab: 'a\tb' })).toBe('"=": "="\ntab: "a\\tb"\n');
 });
 
 describe('--since', () => {
