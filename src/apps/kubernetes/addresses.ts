@@ -6,6 +6,8 @@ export interface Exposed {
   readonly id: string;
   readonly name: string;
   readonly ports: readonly Port[];
+  /** The headless Service of a StatefulSet. */
+  readonly headless: string | undefined;
 }
 
 export interface Addresses {
@@ -23,8 +25,11 @@ const aloneIn = (value: string, found: string) => {
   return /^(?:[a-z][a-z0-9+.-]*:\/\/)?(?:[^\s/@,]*@)?$/i.test(before) && /^(?:[/?#][^\s,]*)?$/.test(after);
 };
 
-/** Finds the addresses by which apps looked each other up, and gives them the names of their Services. */
-export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): Addresses {
+/**
+ * Finds the addresses by which apps looked each other up, and gives them the names of their Services.
+ * @returns them as the app with an id sees them
+ */
+export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id: string) => Addresses {
   const byName = new Map(exposed.flatMap((each) => namesOf(each, domain).map((name) => [name, each] as const)));
   // Load balancers had addresses too, such as 10.1.2.3:6379.
   const byAddress = exposed.flatMap(({ name, ports }) =>
@@ -37,14 +42,16 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): Addr
     const known = byName.get(host.replace(/^(_[^._]+\.)?_/, '').replace(/\._(tcp|udp)\./, '.'));
     const [port] = known?.ports ?? [];
     if (!known) return `${host} is unknown in Kubernetes. Name the Service that takes its place.`;
+    const all = known.headless && ` ${known.headless} resolves to all its instances, ready or not.`;
+    if (!port && all) return `${host} has a new name:${all}`;
     if (!port) return `${host} has no port, and so no name any more.`;
     const record = host.startsWith('_') ? `, and _${port.name}._tcp.${known.name} its SRV record` : '';
-    return `${host} is ${known.name}:${port.service} now${record}.`;
+    return `${host} is ${known.name}:${port.service} now${record}.${all ?? ''}`;
   };
   const sayAll = (field: string, text: string, say: Say) => {
     for (const host of new Set([...text.matchAll(oldName)].map(([, name = '']) => name))) say(field, sentence(host));
   };
-  return {
+  return (id) => ({
     inText(field, text, say) {
       sayAll(field, text, say);
       return text;
@@ -58,27 +65,30 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): Addr
       if (!match) return value;
       const [found, host = '', port] = match;
       const known = byName.get(host);
-      const service = port === undefined ? undefined : portFor(known, host, port);
+      const target = port === undefined ? undefined : portFor(known, host, port);
       if (
         others.length > 0 ||
         !known?.ports.length ||
         !aloneIn(value, found) ||
-        (port !== undefined && service === undefined)
+        (port !== undefined && target === undefined)
       ) {
         sayAll(`env.${variable}`, value, say);
         return value;
       }
-      return value.replace(found, () => `${known.name}${service === undefined ? '' : `:${service}`}`);
+      // Instances that form a quorum must find each other before they are ready.
+      const peers = known.id === id && !host.includes('.l4lb.') ? known.headless : undefined;
+      const at = target && `:${peers ? target.number : target.service}`;
+      return value.replace(found, () => `${peers ?? known.name}${at ?? ''}`);
     },
-  };
+  });
 }
 
-/** The Service's port for one by which an app was known. */
-function portFor(exposed: Exposed | undefined, host: string, old: string): number | undefined {
+/** The port that was known by a number. */
+function portFor(exposed: Exposed | undefined, host: string, old: string): Port | undefined {
   const ports = exposed?.ports ?? [];
   const balanced = ports.find(({ vips }) => vips.some((vip) => nameOfVip(vip) === host && vip.endsWith(`:${old}`)));
   const port = Number(old);
-  return (balanced ?? ports.find(({ service, number }) => service === port || number === port))?.service;
+  return balanced ?? ports.find(({ service, number }) => service === port || number === port);
 }
 
 const nameOfVip = (vip: string) => `${vip.replace(/:\d+$/, '').replaceAll('/', '')}.marathon.l4lb.thisdcos.directory`;

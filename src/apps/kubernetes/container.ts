@@ -1,12 +1,15 @@
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
-import type { AppDefinition, Artifact, ResourceLimit } from '../../protocols/marathon/types.ts';
+import type { AppDefinition, ResourceLimit } from '../../protocols/marathon/types.ts';
 import type { Addresses } from './addresses.ts';
-import { inVariable, literal, marathonVariables, merge, ownVariables, sandbox, type Variable } from './environment.ts';
-import { type Mount, places, type Say } from './manifest.ts';
+import { commandOf, type Launcher } from './command.ts';
+import { merge, ownVariables, sayUnset, type Variable, variablesOfApp, variablesOfContainer } from './environment.ts';
+import { sayFetched } from './fetched.ts';
+import { type Mount, places, type Say, sandbox } from './manifest.ts';
 import { imageInRegistry, isUnbuilt, unbuiltImage } from './names.ts';
 import { byProtocol, type Port } from './ports.ts';
-import { probesOfApp, probesOfContainer, shell, words } from './probes.ts';
-import { mountsOf } from './volumes.ts';
+import { probesOfApp, probesOfContainer } from './probes.ts';
+import { userOf } from './users.ts';
+import { isMounted, mountsOf } from './volumes.ts';
 
 /** A container in the terms of Kubernetes. */
 export type Container = Readonly<Record<string, unknown>> & { readonly image: string };
@@ -18,6 +21,7 @@ export interface Scene {
   readonly ports: readonly (readonly Port[])[];
   /** Where the definition may name variables. */
   readonly text: string;
+  readonly keepsData: boolean;
   readonly addresses: Addresses;
   readonly say: Say;
 }
@@ -35,8 +39,7 @@ interface Parts {
   mounts: readonly Mount[];
   security: Record<string, unknown>;
   tty: boolean;
-  /** Whether it ran in the sandbox, where volumes with relative paths are. */
-  inSandbox?: boolean;
+  launcher: Launcher;
 }
 
 function containerOf(parts: Parts): Container {
@@ -53,7 +56,9 @@ function containerOf(parts: Parts): Container {
     image,
     ...(parts.pullAlways && { imagePullPolicy: 'Always' }),
     ...command,
-    ...(parts.inSandbox && mounts.some(({ mountPath }) => mountPath.startsWith(sandbox)) && { workingDir: sandbox }),
+    // Otherwise the WORKDIR of the image that is to be built leads to the program.
+    ...(!parts.launcher.hasImage &&
+      mounts.some(({ mountPath }) => mountPath.startsWith(`${sandbox}/`)) && { workingDir: sandbox }),
     ...(env.length > 0 && { env }),
     ...(listed.length > 0 && { ports: listed }),
     resources,
@@ -113,54 +118,70 @@ export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], sce
       ...places.container(0),
       'env',
     );
-  fetched('fetch', app.fetch, say);
-  const list = args.map((arg) => literal(addresses.inText('args', arg, say)));
-  const words = cmd === undefined ? list : shell(addresses.inText('cmd', cmd, say));
+  sayFetched(
+    'fetch',
+    app.fetch.filter((each) => !isMounted(each, app)),
+    docker !== undefined,
+    say,
+  );
+  const launcher: Launcher = {
+    kind: container?.type === 'DOCKER' ? 'docker' : 'command',
+    hasImage: docker !== undefined,
+  };
+  const command = cmd === undefined ? { argv: args } : { shell: cmd };
+  addresses.inText(cmd === undefined ? 'args' : 'cmd', cmd ?? args.join(' '), say);
+  const variables = merge(variablesOfApp(app, ports, scene.keepsData), ownVariables(env, secrets, scene));
+  sayUnset(text, variables, say);
   return containerOf({
     name: name.split('-').at(-1) ?? name,
     image,
     pullAlways: docker?.forcePullImage ?? false,
-    command: words.length === 0 ? {} : docker && cmd === undefined ? { args: words } : { command: words },
-    env: merge(marathonVariables({ id: app.id, ports, text }), ownVariables(env, secrets, scene)),
+    command: commandOf(command, launcher, say),
+    env: variables,
     ports,
     resources: resourcesOf(app, app.resourceLimits),
-    probes: probesOfApp(app, ports, say),
+    probes: probesOfApp(app, ports, launcher, say),
     mounts,
-    security: { ...(docker?.privileged && { privileged: true }), ...userOf(user, say) },
+    security: { ...(docker?.privileged && { privileged: true }), ...userOf(user, launcher, say) },
     tty: app.tty ?? false,
-    inSandbox: !docker || container?.type === 'MESOS',
+    launcher,
   });
 }
 
 export function containerOfPod(pod: PodDefinition, index: number, scene: Scene): Container {
-  const { ports, text, say } = scene;
+  const { ports, addresses, say } = scene;
   const container = pod.containers[index] as PodContainer;
   const { name, image, exec, environment, artifacts = [] } = container;
   const own = ports[index] ?? [];
   const imageName = image ? imageInRegistry(image.id) : unbuiltImage(`${pod.id}-${name}`);
   sayImage(imageName, index, say);
-  fetched('containers.artifacts', artifacts, say);
-  const endpoints = ports
-    .flat()
-    .map(({ oldName, number }) => ({ name: `ENDPOINT_${inVariable(oldName)}`, value: String(number) }));
-  const command = exec && words(exec.command);
-  const replaces = !image || exec?.overrideEntrypoint || (exec && 'shell' in exec.command);
+  sayFetched('containers.artifacts', artifacts, image !== undefined, say);
+  const launcher: Launcher = {
+    kind: pod.containers.length > 1 ? 'group' : 'nested',
+    hasImage: image !== undefined,
+    overridesEntrypoint: exec?.overrideEntrypoint ?? false,
+  };
+  const command = exec?.command ?? { argv: [] };
+  const line = addresses.inText('containers.exec', 'shell' in command ? command.shell : command.argv.join(' '), say);
+  // In pods, Marathon's variables win.
+  const variables = merge(
+    ownVariables({ ...pod.env, ...environment }, pod.secrets, scene),
+    variablesOfContainer(pod, container, ports.flat(), scene.keepsData),
+  );
+  sayUnset(`${line} ${JSON.stringify(container.healthCheck)}`, variables, say);
   return containerOf({
     name,
     image: imageName,
     pullAlways: image?.forcePull ?? false,
-    command: !command ? {} : replaces ? { command } : { args: command },
-    env: merge(
-      marathonVariables({ id: pod.id, ports: [], text }),
-      endpoints,
-      ownVariables({ ...pod.env, ...environment }, pod.secrets, scene),
-    ),
+    command: commandOf(command, launcher, say),
+    env: variables,
     ports: own,
     resources: resourcesOf(container.resources, container.resourceLimits),
-    probes: probesOfContainer(container.healthCheck, own),
-    mounts: mountsOf(container, pod),
-    security: userOf(container.user ?? pod.user, say),
+    probes: probesOfContainer(container.healthCheck, own, launcher, say),
+    mounts: mountsOf(pod, index),
+    security: userOf(container.user ?? pod.user, launcher, say),
     tty: container.tty ?? false,
+    launcher,
   });
 }
 
@@ -176,23 +197,3 @@ function sayFolder(cmd: string | undefined, say: Say): void {
   if (folder)
     say('cmd', `${folder} was on the node: name the folder that the image has.`, ...places.container(0), 'command');
 }
-
-const knownUsers: Readonly<Record<string, number>> = { root: 0, nobody: 65534 };
-
-function userOf(user: string | undefined, say: Say): Record<string, unknown> {
-  if (user === undefined) return {};
-  const id = /^\d+$/.test(user) ? Number(user) : knownUsers[user];
-  if (id !== undefined) return { runAsUser: id };
-  say('user', `Kubernetes knows users by number: set runAsUser under securityContext to that of '${user}'.`);
-  return {};
-}
-
-/** Files that Mesos fetched before the start. */
-function fetched(field: string, artifacts: readonly Artifact[], say: Say): void {
-  for (const artifact of artifacts.filter((each) => !isLogin(each)))
-    say(field, `Put what was fetched at the start into the image: ${JSON.stringify(artifact)}`);
-}
-
-/** The usual way to give agents the login for a registry. */
-export const isLogin = ({ uri }: Artifact) =>
-  /docker[^/]*\.(tar\.gz|tgz|tar|zip)$|\.docker(cfg|\/config\.json)$/.test(uri);

@@ -1,14 +1,17 @@
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { addressesOf } from './addresses.ts';
-import { type Container, containerOfApp, containerOfPod, isLogin, type Scene } from './container.ts';
-import { annotationsOf, ingressOf, serviceOf } from './exposure.ts';
+import { type Container, containerOfApp, containerOfPod, type Scene } from './container.ts';
+import { annotationsOf, headlessServiceOf, serviceOf } from './exposure.ts';
+import { loginsOf } from './fetched.ts';
+import { ingressOf } from './ingress.ts';
 import { type Converted, type Manifest, type PlacedRemark, places, type Say, type Storage } from './manifest.ts';
-import { nameOf, refuseSameNames, secretKey } from './names.ts';
+import { headlessName, nameOf, refuseSameNames, secretKey } from './names.ts';
 import { placementOf } from './placement.ts';
-import { portsOfApp, portsOfPod } from './ports.ts';
+import { portsOfApp, portsOfPod, sayPorts } from './ports.ts';
 import { sayRest } from './rest.ts';
 import { endingOf, rollingUpdate } from './upgrade.ts';
+import { volumeOwnerOf } from './users.ts';
 import { volumesOfApp, volumesOfPod } from './volumes.ts';
 
 type Definition = AppDefinition | PodDefinition;
@@ -23,11 +26,32 @@ export function toKubernetes(definitions: readonly Definition[]): Converted[] {
   refuseSameNames(definitions.map(({ id }) => id));
   const texts = definitions.map(textOf);
   const ports = definitions.map((each, i) =>
-    isPod(each) ? portsOfPod(each.containers) : [portsOfApp(each, /\bPORTS?\d*\b/.test(texts[i] ?? ''))],
+    isPod(each) ? portsOfPod(each.containers) : [portsOfApp(each, texts[i] ?? '')],
   );
-  const exposed = definitions.map(({ id }, i) => ({ id, name: nameOf(id), ports: ports[i]?.flat() ?? [] }));
-  const addresses = addressesOf(exposed);
-  return definitions.map((each, i) => convert(each, { ports: ports[i] ?? [], text: texts[i] ?? '', addresses }));
+  const names = definitions.map(({ id }) => nameOf(id));
+  const exposed = definitions.map((each, i) => {
+    const name = nameOf(each.id);
+    return {
+      id: each.id,
+      name,
+      ports: ports[i]?.flat() ?? [],
+      headless: keepsData(each) ? headlessName(name, names) : undefined,
+    };
+  });
+  const addressesFor = addressesOf(exposed);
+  return definitions.map((each, i) =>
+    convert(each, exposed[i]?.headless, {
+      ports: ports[i] ?? [],
+      text: texts[i] ?? '',
+      keepsData: keepsData(each),
+      addresses: addressesFor(each.id),
+    }),
+  );
+}
+
+function keepsData(definition: Definition): boolean {
+  const volumes = isPod(definition) ? definition.volumes : (definition.container?.volumes ?? []);
+  return volumes.some((volume) => 'persistent' in volume);
 }
 
 /** Where a definition may name variables. */
@@ -37,7 +61,12 @@ function textOf(definition: Definition): string {
   return JSON.stringify([cmd, args, env, healthChecks.map(({ command }) => command), check?.exec]);
 }
 
-function convert(definition: Definition, surroundings: Omit<Scene, 'name' | 'say'>): Converted {
+/** @param headless the Service of a StatefulSet's instances */
+function convert(
+  definition: Definition,
+  headless: string | undefined,
+  surroundings: Omit<Scene, 'name' | 'say'>,
+): Converted {
   const { id, instances, constraints, labels, upgradeStrategy } = definition;
   const name = nameOf(id);
   const own = { app: name };
@@ -54,11 +83,18 @@ function convert(definition: Definition, surroundings: Omit<Scene, 'name' | 'say
       'upgradeStrategy',
       `Instances that keep data are updated one after the other. It was ${JSON.stringify(upgradeStrategy)}.`,
     );
+  if (headless)
+    say(
+      'StatefulSet',
+      `Each instance is ${name}-N.${headless}. If \`kubectl apply\` refuses to update it, first run \`kubectl delete statefulset ${name}\`, which stops its pods and keeps their claims.`,
+    );
+  sayPorts(definition, ports, surroundings.text, say);
   sayRest(definition, say);
   const ending = endingOf(graceSeconds, ports.length > 0);
   const pod = {
     ...placementOf(constraints, own, claims.length > 0, say),
     ...ending.pod,
+    ...(claims.length > 0 && volumeOwnerOf(usersOf(definition), say)),
     ...pullSecretsOf(definition, say),
     // Variables such as REDIS_PORT, which Kubernetes sets for each Service, mean something else to many programs.
     enableServiceLinks: false,
@@ -74,7 +110,13 @@ function convert(definition: Definition, surroundings: Omit<Scene, 'name' | 'say
           apiVersion: 'apps/v1',
           kind: 'StatefulSet',
           metadata,
-          spec: { ...spec, serviceName: name, template, volumeClaimTemplates: claims.map(claimTemplate) },
+          spec: {
+            ...spec,
+            serviceName: headless,
+            podManagementPolicy: 'Parallel',
+            template,
+            volumeClaimTemplates: claims.map(claimTemplate),
+          },
         }
       : {
           apiVersion: 'apps/v1',
@@ -82,9 +124,17 @@ function convert(definition: Definition, surroundings: Omit<Scene, 'name' | 'say
           metadata,
           spec: { ...spec, strategy: { rollingUpdate: rollingUpdate(instances, upgradeStrategy) }, template },
         };
-  const manifests = [workload, ...serviceOf(name, own, ports), ...ingressOf(name, own, labels, ports, say)];
+  const manifests = [
+    workload,
+    ...serviceOf(name, own, ports),
+    ...(headless ? [headlessServiceOf(headless, own)] : []),
+    ...ingressOf(name, own, labels, ports, say),
+  ];
   return { id, images: containers.map(({ image }) => image), manifests, remarks };
 }
+
+const usersOf = (definition: Definition) =>
+  isPod(definition) ? definition.containers.map(({ user }) => user ?? definition.user) : [definition.user];
 
 interface Parts {
   storage: readonly Storage[];
@@ -127,10 +177,10 @@ function pullSecretsOf(definition: Definition, say: Say): { imagePullSecrets?: {
     ? definition.containers.flatMap(({ image }) => image?.pullConfig?.secret ?? [])
     : [definition.container?.docker?.pullConfig?.secret ?? []].flat();
   const names = named.map((secret) => secretKey(definition.secrets[secret]?.source ?? secret).name);
-  const fetches = isPod(definition)
-    ? definition.containers.flatMap(({ artifacts = [] }) => artifacts)
-    : definition.fetch;
-  if (fetches.some(isLogin)) names.push('registry');
+  const logins = isPod(definition)
+    ? definition.containers.flatMap(({ artifacts = [], image }) => loginsOf(artifacts, image !== undefined))
+    : loginsOf(definition.fetch, definition.container?.docker !== undefined);
+  if (logins.length > 0) names.push('registry');
   const distinct = [...new Set(names)];
   for (const name of distinct) say('imagePullSecrets', create(name), ...places.pod, 'imagePullSecrets');
   for (const [secret, { source }] of Object.entries(definition.secrets)) {

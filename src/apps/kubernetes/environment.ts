@@ -1,8 +1,13 @@
-import type { EnvValue } from '../../protocols/marathon/types.ts';
+import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
+import { boundEndpoints, containerEnvironment } from '../../protocols/marathon/pod-environment.ts';
+import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
+import { taskEnvironment } from '../../protocols/marathon/task-environment.ts';
+import type { AppDefinition, EnvValue } from '../../protocols/marathon/types.ts';
+import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import type { Addresses } from './addresses.ts';
-import type { Say } from './manifest.ts';
+import { type Say, sandbox } from './manifest.ts';
 import { secretKey } from './names.ts';
-import type { Port } from './ports.ts';
+import { declaredPorts, type Port } from './ports.ts';
 
 /** An entry of a container's `env`. */
 export interface Variable {
@@ -11,50 +16,51 @@ export interface Variable {
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
-/** What a program that ran under Marathon may read besides its own variables. */
-export interface Surroundings {
-  readonly id: string;
-  readonly ports: readonly Port[];
-  /** The definition's text, in which rarely used variables may be named. */
-  readonly text: string;
+/** What differs between instances is left empty here, and comes from the pod's fields. */
+const context = { config: defaultModelConfig, taskId: '', executorId: '', enforceRole: false, random: () => 0 };
+
+/** Together with `HOST`, which is the pod's address, the container's port does what the host port did. */
+const hostPortOf = ({ number, hadHostPort, wasChosen }: Port) => (hadHostPort || wasChosen ? number : undefined);
+
+/** The variables that Marathon and Mesos set for an app. */
+export function variablesOfApp(app: AppDefinition, ports: readonly Port[], keepsData: boolean): Variable[] {
+  const hostPorts = declaredPorts(ports).map(hostPortOf);
+  const ofDocker = app.container?.type === 'DOCKER' ? [{ name: 'MESOS_CONTAINER_NAME' }] : [];
+  return translate([...taskEnvironment({ ...app, env: {} }, '', hostPorts, context), ...ofDocker], keepsData);
 }
 
-const fromField = (fieldPath: string) => ({ valueFrom: { fieldRef: { fieldPath } } });
-
-/**
- * The variables that Marathon and Mesos set, if the definition names them. Images read them too where Marathon chose the
- * port, so those are always there then.
- */
-export function marathonVariables({ id, ports, text }: Surroundings): Variable[] {
-  const number = (name: string, port: Port) => ({ name, value: String(port.number) });
-  const usual: Variable[] = [
-    { name: 'HOST', ...fromField('status.podIP') },
-    ...ports.slice(0, 1).map((port) => number('PORT', port)),
-    ...ports.map((port, i) => number(`PORT${i}`, port)),
-    ...ports.flatMap((port) =>
-      port.oldName && port.oldName !== 'default' ? [number(`PORT_${inVariable(port.oldName)}`, port)] : [],
-    ),
-  ];
-  const rare: Variable[] = [
-    { name: 'PORTS', value: ports.map((port) => port.number).join() },
-    ...ports.map((port) => number(`PORT_${port.number}`, port)),
-    ...ports.filter(({ oldName }) => oldName === 'default').map((port) => number('PORT_DEFAULT', port)),
-    { name: 'MARATHON_APP_ID', value: id },
-    { name: 'MARATHON_APP_VERSION', ...fromField("metadata.labels['pod-template-hash']") },
-    { name: 'MESOS_TASK_ID', ...fromField('metadata.name') },
-    { name: 'MESOS_CONTAINER_NAME', ...fromField('metadata.name') },
-    { name: 'MESOS_SANDBOX', value: sandbox },
-  ];
-  const isNamed = ({ name }: Variable) => new RegExp(`\\b${name}\\b`).test(text);
-  const wereChosen = ports.some(({ wasChosen }) => wasChosen);
-  return [...usual.filter((each) => wereChosen || isNamed(each)), ...rare.filter(isNamed)];
+/** The variables that Marathon and Mesos set for a container of a pod. @param ports those of all its containers */
+export function variablesOfContainer(
+  pod: PodDefinition,
+  container: PodContainer,
+  ports: readonly Port[],
+  keepsData: boolean,
+): Variable[] {
+  const endpoints = boundEndpoints(pod, ports.map(hostPortOf));
+  const all = containerEnvironment({ ...pod, env: {} }, { ...container, environment: {} }, '', endpoints, context);
+  return translate(all, keepsData);
 }
 
-/** A port's name as a part of a variable's. */
-export const inVariable = (name = '') => name.toUpperCase().replace(/[^A-Z0-9]/g, '_');
+function translate(variables: readonly EnvironmentVariable[], keepsData: boolean): Variable[] {
+  const fields: Readonly<Record<string, string>> = {
+    HOST: 'status.podIP',
+    MARATHON_APP_VERSION: `metadata.labels['${keepsData ? 'controller-revision-hash' : 'pod-template-hash'}']`,
+    MESOS_CONTAINER_NAME: 'metadata.name',
+    MESOS_EXECUTOR_ID: 'metadata.name',
+    MESOS_TASK_ID: 'metadata.name',
+  };
+  return [...variables, { name: 'MESOS_SANDBOX', value: sandbox }].map(({ name, value = '' }) => {
+    const fieldPath = fields[name];
+    return fieldPath ? { name, valueFrom: { fieldRef: { fieldPath } } } : { name, value: literal(value) };
+  });
+}
 
-/** Where tasks in containers have their own folder. */
-export const sandbox = '/mnt/mesos/sandbox';
+/** Says which of the agent's variables the text uses, since Kubernetes has nothing like them. */
+export function sayUnset(text: string, variables: readonly Variable[], say: Say): void {
+  for (const [, used] of text.matchAll(/\$\{?((?:MESOS|LIBPROCESS)_\w+)/g))
+    if (!variables.some(({ name }) => name === used))
+      say('env', `$${used} is not set, since there is no Mesos agent: set it under env, or do without it.`);
+}
 
 /** The definition's own variables. A secret's value is never written, only where Kubernetes finds it. */
 export function ownVariables(
@@ -67,6 +73,7 @@ export function ownVariables(
       say('env', `Kubernetes doesn't take the name '${name}'. Its value was ${JSON.stringify(value)}.`);
       return [];
     }
+    if (!/^[-._a-z][-.\w]*$/i.test(name)) say('env', `The name '${name}' needs Kubernetes 1.32 or later.`);
     if (typeof value === 'string') return [{ name, value: literal(addresses.inVariable(name, value, say)) }];
     return [{ name, valueFrom: { secretKeyRef: secretKey(secrets[value.secret]?.source ?? value.secret) } }];
   });

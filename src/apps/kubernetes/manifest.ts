@@ -39,6 +39,9 @@ export const places = {
   container: (index: number) => ['spec', 'template', 'spec', 'containers', index],
 } as const;
 
+/** Where tasks in containers have their own folder. */
+export const sandbox = '/mnt/mesos/sandbox';
+
 /** A volume of a pod, or a template for the claims of a StatefulSet. */
 export type Storage =
   | { readonly kind: 'volume'; readonly name: string; readonly source: Readonly<Record<string, unknown>> }

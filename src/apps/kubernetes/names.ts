@@ -32,6 +32,12 @@ export function refuseSameNames(ids: readonly string[]): void {
   }
 }
 
+/** The name of a StatefulSet's headless Service. @param taken the names of all apps */
+export function headlessName(name: string, taken: readonly string[]): string {
+  // No app's name has two hyphens in a row.
+  return taken.includes(`${name}-headless`) ? `${name}--headless` : `${name}-headless`;
+}
+
 /** The name of a port, of which Kubernetes wants at least one letter and at most 15 characters. */
 export function portName(name: string | undefined, index: number): string {
   const words = (name ?? '')

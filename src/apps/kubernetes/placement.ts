@@ -9,6 +9,9 @@ const wellKnown: Readonly<Record<string, string>> = {
   '@zone': 'topology.kubernetes.io/zone',
 };
 
+/** With fewer domains than `minDomains`, the skew is counted from 0, so `maxSkew` limits the pods in each domain. */
+const moreThanAnyCluster = 100_000;
+
 interface Expression {
   key: string;
   operator: 'In' | 'NotIn' | 'Exists';
@@ -26,7 +29,7 @@ export function placementOf(
   const nodes: Expression[] = [];
   const together: object[] = [];
   const apart: object[] = [];
-  const spread = new Map<string, object>();
+  const spread = new Map<string, { maxSkew: number }>();
   const remark = (text: string) => say('constraints', text, ...places.pod);
   for (const constraint of constraints) {
     const [field, operator, value = ''] = constraint;
@@ -42,12 +45,23 @@ export function placementOf(
         );
     } else if (isKey(key) && operator === 'CLUSTER' && value === '') together.push(topology);
     else if (isKey(key) && (operator === 'GROUP_BY' || operator === 'MAX_PER')) {
-      const most = operator === 'MAX_PER' ? Math.max(1, Number(value) || 1) : undefined;
-      const whenUnsatisfiable = most ? 'DoNotSchedule' : 'ScheduleAnyway';
+      const isLimit = operator === 'MAX_PER';
+      const rule = isLimit
+        ? {
+            maxSkew: Math.max(1, Number(value) || 1),
+            minDomains: moreThanAnyCluster,
+            whenUnsatisfiable: 'DoNotSchedule',
+          }
+        : { maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway' };
       const byVersion = keepsData ? {} : { matchLabelKeys: ['pod-template-hash'] };
       // Kubernetes refuses two rules for one kind of place.
-      spread.set(`${key} ${whenUnsatisfiable}`, { maxSkew: most ?? 1, whenUnsatisfiable, ...topology, ...byVersion });
-      if (value !== '') remark(`${constraint.join(' ')} became an even spread over all values that nodes have.`);
+      const other = spread.get(`${key} ${operator}`);
+      if (!other || rule.maxSkew < other.maxSkew)
+        spread.set(`${key} ${operator}`, { ...rule, ...topology, ...byVersion });
+      if (!isLimit)
+        remark(
+          `${constraint.join(' ')} became a preference for an even spread over all values that nodes have. To enforce it, set whenUnsatisfiable to DoNotSchedule.`,
+        );
     } else remark(`${constraint.join(' ')} is left out: label the nodes, and choose them by a nodeSelector.`);
     if (!wellKnown[field] && isKey(key)) remark(`Nodes need the label '${key}', as Mesos' agents had the attribute.`);
   }
@@ -66,7 +80,7 @@ export function placementOf(
 /** A label can only be compared with whole values, so `a|b` is the only regular expression for it. */
 function expressionFor(key: string, operator: string, value: string): Expression | undefined {
   if (operator === 'LIKE' && value === '.*') return { key, operator: 'Exists' };
-  const values = value.replace(/^\((.*)\)$/, '$1').split('|');
+  const values = operator.endsWith('LIKE') ? value.replace(/^\((.*)\)$/, '$1').split('|') : [value];
   if (value === '' || !values.every((each) => isLabelValue(each) && !each.includes('.*'))) return undefined;
   if (operator === 'UNLIKE') return { key, operator: 'NotIn', values };
   return ['IS', 'CLUSTER', 'LIKE'].includes(operator) ? { key, operator: 'In', values } : undefined;

@@ -1,6 +1,6 @@
-import { defaultPortDefinitions } from '../../protocols/marathon/definition/normalize.ts';
-import type { PodContainer } from '../../protocols/marathon/pods.ts';
+import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, Labels, NetworkProtocol } from '../../protocols/marathon/types.ts';
+import type { Say } from './manifest.ts';
 import { portName } from './names.ts';
 
 /** A port on which a container listens; a pod has an address of its own, so there are no host ports. */
@@ -16,6 +16,11 @@ export interface Port {
   readonly oldName: string | undefined;
   /** Whether Marathon chose the port, so that the program learns it from its environment. */
   readonly wasChosen: boolean;
+  readonly hadHostPort: boolean;
+  /** Its place among the definition's ports; undefined if only a health check names it. */
+  readonly index: number | undefined;
+  /** The Service's port, unless another has that already. */
+  readonly wanted: number;
 }
 
 interface Declared {
@@ -25,43 +30,91 @@ interface Declared {
   /** 0: any, which the program learns from its environment. */
   readonly listens: number;
   readonly service: number;
+  readonly hadHostPort: boolean;
+  readonly isOfCheck?: true;
 }
 
 /** The first port of programs that take any. */
 const firstPort = 8080;
 
-/** The ports of an app; none if it only has the one that Marathon adds, and doesn't use that. */
-export function portsOfApp(app: AppDefinition, mentionsPorts: boolean): Port[] {
-  const { container, portDefinitions = [], requirePorts, healthChecks, readinessChecks, labels } = app;
+/** The ports of an app. @param text where the definition may name variables */
+export function portsOfApp(app: AppDefinition, text: string): Port[] {
+  const { container, portDefinitions = [], requirePorts, healthChecks } = app;
   if (container?.portMappings)
     return toPorts(
-      container.portMappings.map(({ containerPort, servicePort, ...rest }) => ({
+      container.portMappings.map(({ containerPort, hostPort, servicePort, ...rest }) => ({
         ...rest,
-        listens: containerPort,
+        listens: containerPort || (hostPort ?? 0),
         service: servicePort,
+        hadHostPort: hostPort !== undefined,
       })),
     );
-  const isUsed =
-    Object.keys(labels).some((label) => /^HAPROXY_\d/.test(label)) ||
-    mentionsPorts ||
-    healthChecks.some(({ protocol }) => protocol !== 'COMMAND') ||
-    readinessChecks.length > 0;
-  if (!isUsed && JSON.stringify(portDefinitions) === JSON.stringify(defaultPortDefinitions)) return [];
-  return toPorts(
-    portDefinitions.map(({ port, ...rest }) => ({ ...rest, listens: requirePorts ? port : 0, service: port })),
+  // In the host's network, others reached a program at any port on which it listened.
+  const checked = new Set(healthChecks.flatMap(({ port }) => port || []));
+  const usesChosen = usesChosenPort(app, text);
+  const declared = portDefinitions.map(({ port, ...rest }) => {
+    const isFixed = requirePorts || (checked.has(port) && !usesChosen);
+    return { ...rest, listens: isFixed ? port : 0, service: port, hadHostPort: true };
+  });
+  const others = [...checked]
+    .filter((port) => !declared.some(({ listens }) => listens === port))
+    .map(
+      (port): Declared => ({
+        name: `tcp-${port}`,
+        protocol: 'tcp',
+        listens: port,
+        service: port,
+        hadHostPort: true,
+        isOfCheck: true,
+      }),
+    );
+  const ports = toPorts([...declared, ...others]);
+  // The first port is the one that remarks give as the app's address.
+  return usesChosen ? ports : [...ports.slice(declared.length), ...declaredPorts(ports)];
+}
+
+/** The ports that the definition lists, in its order. */
+export const declaredPorts = (ports: readonly Port[]) => ports.filter(({ index }) => index !== undefined);
+
+/** Whether the definition shows that the program listens on a port that Marathon chose. */
+function usesChosenPort(definition: AppDefinition | PodDefinition, text: string): boolean {
+  if ('containers' in definition) return /\b(ENDPOINT|EP)_|"endpoint":/.test(text);
+  return (
+    /\$\{?PORT/.test(text) ||
+    definition.readinessChecks.length > 0 ||
+    definition.healthChecks.some(({ protocol, port }) => protocol !== 'COMMAND' && !port)
   );
+}
+
+/** Says where the Service may not lead to the program, or has another port than others knew. */
+export function sayPorts(
+  definition: AppDefinition | PodDefinition,
+  ports: readonly Port[],
+  text: string,
+  say: Say,
+): void {
+  const chosen = ports.find(({ wasChosen }) => wasChosen);
+  if (chosen && !usesChosenPort(definition, text))
+    say(
+      'ports',
+      `The Service's port '${chosen.name}' leads to ${chosen.number}, which the program finds in its environment. If it listens on a fixed port, set containerPort to that; if on none, remove the Service.`,
+    );
+  for (const { name, wanted, service } of ports)
+    if (service !== wanted)
+      say('ports', `Two ports had the number ${wanted}, so the Service has '${name}' at ${service}: tell its clients.`);
 }
 
 /** The ports of a pod's containers; those of one pod are different. */
 export function portsOfPod(containers: readonly PodContainer[]): Port[][] {
   const endpoints = containers.flatMap(({ endpoints = [] }) => endpoints);
   const ports = toPorts(
-    endpoints.map(({ name, labels, containerPort = 0, protocol = ['tcp'] }) => ({
+    endpoints.map(({ name, labels, containerPort, hostPort, protocol = ['tcp'] }) => ({
       name,
       labels,
       protocol: protocol.join() as NetworkProtocol,
-      listens: containerPort,
+      listens: containerPort || (hostPort ?? 0),
       service: 0,
+      hadHostPort: hostPort !== undefined,
     })),
   );
   let taken = 0;
@@ -71,19 +124,21 @@ export function portsOfPod(containers: readonly PodContainer[]): Port[][] {
 function toPorts(declared: readonly Declared[]): Port[] {
   const taken = new Set(declared.map(({ listens }) => listens));
   const names = new Set<string>();
-  const services = new Set<number>();
-  return declared.map(({ name, labels = {}, protocol, listens, service }, index) => {
+  const services = { TCP: new Set<number>(), UDP: new Set<number>() };
+  return declared.map(({ name, labels = {}, protocol, listens, service, hadHostPort, isOfCheck }, index) => {
+    const protocols = protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
     const vips = Object.entries(labels).flatMap(([key, value]) => (isVip(key) ? [value] : []));
     const number = listens || free(taken, firstPort);
     const wanted = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
-    const at = services.has(wanted) ? free(services, number) : wanted;
+    const used = new Set(protocols.flatMap((each) => [...services[each]]));
+    const at = used.has(wanted) ? free(used, number) : wanted;
     taken.add(number);
-    services.add(at);
+    for (const each of protocols) services[each].add(at);
     const short = portName(name, index);
     const unique = names.has(short) ? `port-${index}` : short;
     names.add(unique);
-    const protocols = protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
-    return { name: unique, number, protocols, service: at, vips, oldName: name, wasChosen: listens === 0 };
+    const origin = { oldName: name, wasChosen: listens === 0, hadHostPort, index: isOfCheck ? undefined : index };
+    return { name: unique, number, protocols, service: at, wanted, vips, ...origin };
   });
 }
 

@@ -1,15 +1,18 @@
-import type { MesosCommand, PodHealthCheck } from '../../protocols/marathon/pods.ts';
+import type { PodHealthCheck } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../protocols/marathon/types.ts';
-import { literal } from './environment.ts';
+import { checkCommand, type Launcher } from './command.ts';
 import type { Say } from './manifest.ts';
 import type { Port } from './ports.ts';
+
+type Probes = Partial<Record<'startupProbe' | 'readinessProbe' | 'livenessProbe', object>>;
 
 interface Check {
   readonly action: Readonly<Record<string, unknown>>;
   readonly gracePeriodSeconds: number;
   readonly intervalSeconds: number;
   readonly timeoutSeconds: number;
-  readonly maxConsecutiveFailures: number;
+  /** The failure in a row at which the instance is killed; 0: never. */
+  readonly failures: number;
   readonly delaySeconds: number;
 }
 
@@ -17,10 +20,12 @@ interface Check {
 const startingSeconds = 5;
 /** Marathon's default, which only spares programs that are still starting; the startup probe does that. */
 const defaultDelaySeconds = 15;
+/** Marathon waits for a readiness check without a timeout. */
+const endlessFailures = 1_000_000;
 
 /** The probes that do together what a health check did. */
-function probesOf(check: Check): Record<string, unknown> {
-  const { action, gracePeriodSeconds, maxConsecutiveFailures: failures, delaySeconds } = check;
+function probesOf(check: Check): Probes {
+  const { action, gracePeriodSeconds, failures, delaySeconds } = check;
   const periodSeconds = atLeastOne(check.intervalSeconds);
   const common = { ...action, periodSeconds, timeoutSeconds: atLeastOne(check.timeoutSeconds) };
   const readinessProbe = { ...common, failureThreshold: 1 };
@@ -46,53 +51,107 @@ const http = (port: string | number | undefined, path = '/', scheme = 'HTTP') =>
   httpGet: { path: path.startsWith('/') ? path : `/${path}`, port, ...(scheme === 'HTTP' ? {} : { scheme }) },
 });
 
-export const shell = (command: string) => ['/bin/sh', '-c', literal(command)];
-
 /** The probes of an app's container. */
-export function probesOfApp(app: AppDefinition, ports: readonly Port[], say: Say): Record<string, unknown> {
-  const { healthChecks, readinessChecks } = app;
-  const [first] = healthChecks;
-  const [readiness] = readinessChecks;
-  return {
-    ...(first && probesOf({ ...first, action: actionOf(first, ports, say) })),
-    ...(readiness && { readinessProbe: readinessProbe(readiness, ports, say) }),
+export function probesOfApp(app: AppDefinition, ports: readonly Port[], launcher: Launcher, say: Say): Probes {
+  const [first] = app.healthChecks;
+  const [readiness] = app.readinessChecks;
+  const health = first
+    ? probesOf({ ...first, failures: failuresOf(first, say), action: actionOf(app, first, ports, launcher, say) })
+    : {};
+  if (!readiness) return health;
+  // The startup probe no longer covers the grace period.
+  const livenessProbe = health.livenessProbe && {
+    ...health.livenessProbe,
+    initialDelaySeconds: Math.ceil(first?.gracePeriodSeconds ?? 0),
   };
+  return { ...health, startupProbe: startupProbe(readiness, ports, say), ...(livenessProbe && { livenessProbe }) };
 }
 
-function actionOf(check: AppHealthCheck, ports: readonly Port[], say: Say): Record<string, unknown> {
+const isByMarathon = (protocol: string) => ['HTTP', 'HTTPS', 'TCP'].includes(protocol);
+
+/**
+ * Marathon compares the limit with the earlier failures, Mesos with all. Sources: HealthCheckActor.scala of Marathon,
+ * src/checks/health_checker.cpp of Apache Mesos.
+ */
+function failuresOf(check: { protocol?: string; maxConsecutiveFailures: number }, say: Say): number {
+  const { protocol = '', maxConsecutiveFailures: most } = check;
+  if (isByMarathon(protocol)) return most === 0 ? 0 : most + 1;
+  if (most === 0)
+    say(
+      'healthChecks',
+      'With maxConsecutiveFailures 0 there is no livenessProbe. Add one if failures should restart it.',
+    );
+  return most;
+}
+
+function sayLoopback(say: Say): void {
+  say(
+    'healthChecks',
+    "Mesos checked 127.0.0.1; probes use the pod's address. If the program only listens on 127.0.0.1, let it listen on 0.0.0.0, or use an exec probe.",
+  );
+}
+
+function actionOf(
+  app: AppDefinition,
+  check: AppHealthCheck,
+  ports: readonly Port[],
+  launcher: Launcher,
+  say: Say,
+): Check['action'] {
   const { protocol, path, port, portIndex = 0, command, ignoreHttp1xx, ipProtocol } = check;
   if (ignoreHttp1xx)
     say('healthChecks', 'Answers with a status of 1xx were ignored; a probe takes them for a failure.');
   if (ipProtocol === 'IPv6') say('healthChecks', "It used IPv6; probes use the pod's first address.");
-  if (protocol === 'COMMAND') return { exec: { command: shell(command?.value ?? 'true') } };
-  const at = port || ports[portIndex]?.name || ports[0]?.name;
+  if (protocol === 'COMMAND') return { exec: { command: checkCommand({ shell: command?.value ?? 'true' }, launcher) } };
+  if (!isByMarathon(protocol)) sayLoopback(say);
+  const named = (wanted: number | undefined) =>
+    ports.find(({ index }) => index !== undefined && index === wanted)?.name;
+  // Marathon reaches a bridged container from outside, by the host port.
+  const isBridged = isByMarathon(protocol) && app.networks.some(({ mode }) => mode === 'container/bridge');
+  const mapped = isBridged ? app.container?.portMappings?.findIndex(({ hostPort }) => hostPort === port) : undefined;
+  const at = port ? (named(mapped) ?? port) : (named(portIndex) ?? ports[0]?.name);
   if (protocol.endsWith('TCP')) return { tcpSocket: { port: at } };
   return http(at, path, protocol.endsWith('HTTPS') ? 'HTTPS' : 'HTTP');
 }
 
-function readinessProbe(check: ReadinessCheck, ports: readonly Port[], say: Say): Record<string, unknown> {
+/** Like a readiness check, a startup probe ends with its first success. */
+function startupProbe(check: ReadinessCheck, ports: readonly Port[], say: Say): object {
   const { path, protocol, portName, httpStatusCodesForReady: codes, intervalSeconds, timeoutSeconds } = check;
+  say(
+    'readinessChecks',
+    'It only ran during deployments. As the startupProbe it must pass at every start, and until then nothing restarts the container: lower its failureThreshold for that.',
+  );
   if (codes.join() !== '200')
     say('readinessChecks', `It was ready with the status ${codes.join(' or ')}; a probe takes any from 200 to 399.`);
   if (check.preserveLastResponse)
     say('readinessChecks', 'The last answer was kept; `kubectl describe pod` shows failures.');
   const port = ports.find(({ oldName }) => oldName === portName) ?? ports[0];
-  const action = http(port?.name, path, protocol);
-  return { ...action, periodSeconds: atLeastOne(intervalSeconds), timeoutSeconds: atLeastOne(timeoutSeconds) };
+  return {
+    ...http(port?.name, path, protocol),
+    periodSeconds: atLeastOne(intervalSeconds),
+    timeoutSeconds: atLeastOne(timeoutSeconds),
+    failureThreshold: endlessFailures,
+  };
 }
 
 /** The probes of a pod's container, which names ports instead of numbering them. */
-export function probesOfContainer(check: PodHealthCheck | undefined, ports: readonly Port[]): Record<string, unknown> {
+export function probesOfContainer(
+  check: PodHealthCheck | undefined,
+  ports: readonly Port[],
+  launcher: Launcher,
+  say: Say,
+): Probes {
   if (!check) return {};
-  const portOf = (endpoint: string) => ports.find(({ oldName }) => oldName === endpoint)?.name;
-  if (check.http) {
-    const { endpoint, path, scheme } = check.http;
-    return probesOf({ ...check, action: http(portOf(endpoint), path, scheme) });
+  const timing = { ...check, failures: failuresOf(check, say) };
+  const endpoint = (check.http ?? check.tcp)?.endpoint;
+  if (endpoint === undefined) {
+    const command = checkCommand(check.exec?.command ?? { shell: 'true' }, launcher);
+    return probesOf({ ...timing, action: { exec: { command } } });
   }
-  if (check.tcp) return probesOf({ ...check, action: { tcpSocket: { port: portOf(check.tcp.endpoint) } } });
-  return probesOf({ ...check, action: { exec: { command: words(check.exec?.command ?? { shell: 'true' }) } } });
-}
-
-export function words(command: MesosCommand): string[] {
-  return 'shell' in command ? shell(command.shell) : command.argv.map(literal);
+  sayLoopback(say);
+  const port = ports.find(({ oldName }) => oldName === endpoint)?.name;
+  return probesOf({
+    ...timing,
+    action: check.http ? http(port, check.http.path, check.http.scheme) : { tcpSocket: { port } },
+  });
 }

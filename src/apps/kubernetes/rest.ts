@@ -52,6 +52,11 @@ const rest: readonly (readonly [field: string, find: (definition: Any) => unknow
     'Logins for registries are secrets: see imagePullSecrets.',
   ],
   ['container.portMappings', (each) => each.container?.portMappings?.filter(hasHostPort), onNodes],
+  [
+    'containers.endpoints',
+    (each) => each.containers?.flatMap(({ endpoints = [] }) => endpoints.filter(hasHostPort)),
+    onNodes,
+  ],
   ['requirePorts', (each) => (each.requirePorts ? each.portDefinitions?.filter(({ port }) => port > 0) : []), onNodes],
   ['ports.labels', labelsOfPorts, 'Ports have no labels.'],
 ];
@@ -75,7 +80,7 @@ const options: Readonly<Record<string, string>> = {
   workdir: 'workingDir',
 };
 
-const hasHostPort = ({ hostPort = 0 }: PortMapping) => hostPort > 0;
+const hasHostPort = ({ hostPort = 0 }: Pick<PortMapping, 'hostPort'>) => hostPort > 0;
 
 function labelsOfPorts({ container, portDefinitions = [] }: Any): unknown[] {
   const labels = (container?.portMappings ?? portDefinitions).flatMap((port) => Object.entries(port.labels ?? {}));

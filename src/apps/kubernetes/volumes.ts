@@ -1,7 +1,9 @@
-import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
-import type { AppDefinition, AppVolume, PersistentVolume } from '../../protocols/marathon/types.ts';
-import { sandbox } from './environment.ts';
-import type { Mount, Say, Storage } from './manifest.ts';
+import { posix } from 'node:path';
+import type { PodDefinition } from '../../protocols/marathon/pods.ts';
+import type { AppDefinition, AppVolume, Artifact, PersistentVolume } from '../../protocols/marathon/types.ts';
+import { shellWord } from '../../support/shell-word.ts';
+import { fetchedAs, isArchive } from './fetched.ts';
+import { type Mount, type Say, type Storage, sandbox } from './manifest.ts';
 import { nameOf, secretKey } from './names.ts';
 
 interface Stored {
@@ -9,34 +11,94 @@ interface Stored {
   readonly mounts: Mount[];
 }
 
-const inSandbox = (path: string) => (path.startsWith('/') ? path : `${sandbox}/${path.replace(/^\.\//, '')}`);
+const inSandbox = (path: string) => (path.startsWith('/') ? path : posix.join(sandbox, path));
 const readOnly = (mode: string | undefined) => (mode === 'RO' ? { readOnly: true as const } : {});
 
+const emptyFolder = (name: string): Storage => ({ kind: 'volume', name, source: { emptyDir: {} } });
+
+/** Each container has a sandbox. No other volume has such a name, since theirs never have two hyphens in a row. */
+const sandboxOf = (index: number): Mount => ({ name: `sandbox--${index}`, mountPath: sandbox });
+
 /** What an app's container mounts, and where that is kept. */
-export function volumesOfApp({ container, secrets }: AppDefinition, say: Say): Stored {
-  const volumes = container?.volumes ?? [];
-  const result: Stored = { storage: [], mounts: [] };
+export function volumesOfApp(app: AppDefinition, say: Say): Stored {
+  const volumes = app.container?.volumes ?? [];
+  const names = namesOf(volumes);
+  const own = sandboxOf(0);
+  const result: Stored = { storage: [emptyFolder(own.name)], mounts: [own] };
   for (const volume of volumes) {
-    const { containerPath } = volume;
-    const folder = nameOf(containerPath.split('/').findLast(Boolean) ?? 'volume');
-    const name = result.storage.some((other) => other.name === folder) ? `${folder}-${result.storage.length}` : folder;
-    // A relative path is a folder of the sandbox, which another volume may mount elsewhere.
-    const elsewhere = volumes.find((other) => 'hostPath' in other && other.hostPath === containerPath);
-    if (
-      'hostPath' in volume &&
-      volumes.some((other) => 'persistent' in other && other.containerPath === volume.hostPath)
-    )
-      continue;
-    const mountPath = inSandbox('persistent' in volume ? (elsewhere?.containerPath ?? containerPath) : containerPath);
-    if (result.mounts.some((other) => other.mountPath === mountPath)) {
+    const mountPath = inSandbox(volume.containerPath);
+    const earlier = result.mounts.findIndex((other) => other.mountPath === mountPath);
+    if (earlier >= 0 && !('persistent' in volume)) {
       say('container.volumes', `A second volume at ${mountPath} is left out.`);
       continue;
     }
-    const { storage, mount = {} } = storageOf(name, volume, secrets, say);
-    result.storage.push(storage);
-    result.mounts.push({ name, mountPath, ...mount });
+    const name = names.get(volume) ?? '';
+    const found =
+      'hostPath' in volume && !volume.hostPath.startsWith('/')
+        ? fromSandbox(app, volume, names, say)
+        : storageOf(name, volume, app.secrets, say);
+    if (found?.storage) result.storage.push(found.storage);
+    if (earlier >= 0) result.mounts.splice(earlier, 1);
+    if (found) result.mounts.push({ name, mountPath, ...found.mount });
   }
   return result;
+}
+
+/** Claims are found by these names, so they must stay as earlier releases gave them. */
+function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
+  const names = new Map<AppVolume, string>();
+  for (const volume of volumes) {
+    const isClaim = (other: AppVolume) =>
+      'persistent' in other && 'hostPath' in volume && other.containerPath === volume.hostPath;
+    if (volumes.some(isClaim)) continue;
+    const folder = nameOf(volume.containerPath.split('/').findLast(Boolean) ?? 'volume');
+    names.set(volume, [...names.values()].includes(folder) ? `${folder}-${names.size}` : folder);
+  }
+  return names;
+}
+
+/** Whether a volume mounts the fetched file, and nothing else came from it. */
+export function isMounted(file: Artifact, { container }: AppDefinition): boolean {
+  const mounts = (volume: AppVolume) =>
+    'hostPath' in volume && inSandbox(volume.hostPath) === inSandbox(fetchedAs(file));
+  return !isArchive(file) && (container?.volumes.some(mounts) ?? false);
+}
+
+/** A relative `hostPath` is in the sandbox: a persistent volume, something fetched, or a new folder. */
+function fromSandbox(
+  app: AppDefinition,
+  volume: Extract<AppVolume, { hostPath: string }>,
+  names: ReadonlyMap<AppVolume, string>,
+  say: Say,
+): { storage?: Storage; mount: Partial<Mount> } | undefined {
+  const path = posix.join(sandbox, volume.hostPath);
+  const mountIn = (name: string, folder: string) => {
+    const subPath = posix.relative(folder, path);
+    if (subPath.split('/')[0] === '..') return undefined;
+    return { mount: { name, ...(subPath !== '' && { subPath }), ...readOnly(volume.mode) } };
+  };
+  for (const [other, name] of names) {
+    const inClaim = 'persistent' in other && mountIn(name, inSandbox(other.containerPath));
+    if (inClaim) return inClaim;
+  }
+  const file = app.fetch.find((each) => inSandbox(fetchedAs(each)) === path);
+  if (file) {
+    const name = names.get(volume) ?? '';
+    const configMap = { name: `${nameOf(app.id)}-${name}`, ...(file.executable && { defaultMode: 0o755 }) };
+    say(
+      'container.volumes',
+      `${volume.containerPath} was fetched, and is read-only now. Download ${file.uri}, and run: kubectl create configmap ${configMap.name} --from-file=file=${shellWord(posix.basename(path))}`,
+    );
+    return { storage: { kind: 'volume', name, source: { configMap } }, mount: { subPath: 'file', readOnly: true } };
+  }
+  const mayBeFetched = app.fetch.some((each) => isArchive(each) || inSandbox(fetchedAs(each)).startsWith(`${path}/`));
+  const folder = mayBeFetched ? undefined : mountIn(sandboxOf(0).name, sandbox);
+  if (!folder)
+    say(
+      'container.volumes',
+      `${volume.hostPath} is not mounted, since it would be empty: put its files into the image, at ${volume.containerPath}.`,
+    );
+  return folder;
 }
 
 function storageOf(
@@ -92,8 +154,8 @@ function claim(name: string, persistent: PersistentVolume['persistent'], say: Sa
 }
 
 /** The volumes of a pod, which its containers mount by name. */
-export function volumesOfPod({ volumes, secrets }: PodDefinition, say: Say): Storage[] {
-  return volumes.map((volume): Storage => {
+export function volumesOfPod({ containers, volumes, secrets }: PodDefinition, say: Say): Storage[] {
+  const shared = volumes.map((volume): Storage => {
     const name = nameOf(volume.name);
     if ('persistent' in volume) return claim(name, volume.persistent, say);
     if ('secret' in volume)
@@ -104,10 +166,11 @@ export function volumesOfPod({ volumes, secrets }: PodDefinition, say: Say): Sto
       };
     return { kind: 'volume', name, source: 'host' in volume ? hostFolder(volume.host, say) : { emptyDir: {} } };
   });
+  return [...containers.map((_, index) => emptyFolder(sandboxOf(index).name)), ...shared];
 }
 
-export function mountsOf({ volumeMounts = [] }: PodContainer, { volumes, secrets }: PodDefinition): Mount[] {
-  return volumeMounts.map(({ name, mountPath, readOnly: only }) => {
+export function mountsOf({ containers, volumes, secrets }: PodDefinition, index: number): Mount[] {
+  const mounts = (containers[index]?.volumeMounts ?? []).map(({ name, mountPath, readOnly: only }) => {
     const volume = volumes.find((each) => each.name === name);
     const secret =
       volume && 'secret' in volume ? secretKey(secrets[volume.secret]?.source ?? volume.secret) : undefined;
@@ -118,4 +181,5 @@ export function mountsOf({ volumeMounts = [] }: PodContainer, { volumes, secrets
       ...(only || secret ? { readOnly: true as const } : {}),
     };
   });
+  return mounts.some(({ mountPath }) => mountPath === sandbox) ? mounts : [sandboxOf(index), ...mounts];
 }

@@ -52,9 +52,7 @@ it('nothing that a definition says is lost: it is in the manifests, or in a rema
 /** Differences for Marathon that are none for Kubernetes. */
 const sameThere = [
   // A pod always has a network and an address of its own.
-  /^networks|^portDefinitions$|hostPort$/,
-  // Who asks: Marathon or the agent.
-  /^healthChecks\.\d+\.protocol$/,
+  /^networks|^container.docker.network$|^ipAddress$|^portDefinitions$|hostPort$/,
   // Of few instances, some shares are the same number.
   /^upgradeStrategy/,
   // These are what is done without being told: any node, no limit, port 8080, the path `/`.

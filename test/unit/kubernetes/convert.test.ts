@@ -20,7 +20,7 @@ describe('apps as manifests', () => {
       SRV: '_db.shop._tcp.marathon.mesos',
     };
     const text = await textOf({ ...small, env }, db);
-    expect(text).toContain('value: postgres://me@shop-db:5432/shop\n');
+    expect(text).toContain('value: "postgres://me@shop-db:5432/shop" }');
     expect(text).toContain('# env.LIST: db.shop.marathon.mesos is shop-db:5432 now.\n');
     expect(text).toContain('_sql._tcp.shop-db its SRV record');
   });
@@ -32,9 +32,9 @@ describe('apps as manifests', () => {
     const kv = { ...small, id: '/kv', portDefinitions: [{ port: 0, labels }] };
     const env = { DB_HOST: 'db-shop.marathon.mesos', DB_PORT: '3306', KV: '10.1.2.3:6379' };
     const text = await textOf({ ...small, env }, db, kv);
-    expect(text).toContain('value: shop-db\n');
+    expect(text).toContain('value: shop-db }');
     expect(text).toMatch(/port: 3306\n +targetPort/);
-    expect(text).toContain('value: kv:6379\n');
+    expect(text).toContain('value: "kv:6379" }');
   });
 
   it('reach each of two load-balanced ports at its own', async () => {
@@ -43,7 +43,7 @@ describe('apps as manifests', () => {
     const server = { id: '/s', container: { ...image, portMappings }, networks: [{ mode: 'container/bridge' }] };
     const env = { TWO: 'two.marathon.l4lb.thisdcos.directory:80', 'A=B': 'c' };
     const text = await textOf(server, { ...small, env });
-    expect(text).toContain('value: s:81\n');
+    expect(text).toContain('value: "s:81" }');
     expect(text).toContain("Kubernetes doesn't take the name 'A=B'");
   });
 
@@ -86,9 +86,9 @@ describe('apps as manifests', () => {
   it('are started again only after as long as Marathon would wait', async () => {
     const check = { protocol: 'TCP', gracePeriodSeconds: 20, intervalSeconds: 10, maxConsecutiveFailures: 2 };
     const text = await textOf({ ...small, healthChecks: [check] });
-    // 20 s of grace and two failures in a row, asked every 5 s.
+    // 20 s of grace and three failures in a row, asked every 5 s.
     expect(text).toMatch(
-      /startupProbe:[\s\S]*?failureThreshold: 8\n[\s\S]*livenessProbe:[\s\S]*?failureThreshold: 2\n/,
+      /startupProbe:[\s\S]*?failureThreshold: 10\n[\s\S]*livenessProbe:[\s\S]*?failureThreshold: 3\n/,
     );
     const never = await textOf({ ...small, healthChecks: [{ ...check, maxConsecutiveFailures: 0 }] });
     expect(never).toContain('readinessProbe:');
@@ -98,13 +98,13 @@ describe('apps as manifests', () => {
   it('keep dollar signs that Kubernetes would replace', async () => {
     const text = await textOf({ ...small, cmd: 'echo $HOME $(date) $$', env: { A: '$(B)' } });
     expect(text).toContain('- echo $HOME $$(date) $$$$\n');
-    expect(text).toContain('value: $$(B)\n');
+    expect(text).toContain('value: "$$(B)" }');
   });
 
   it('have no values of secrets, but the command that creates them', async () => {
     const text = await textOf({ ...small, env: { PW: { secret: 'pw' } }, secrets: { pw: { source: 'db/password' } } });
     expect(text).toContain('kubectl create secret generic db-password --from-literal=password=…');
-    expect(text).toMatch(/secretKeyRef:\n +name: db-password\n +key: password\n/);
+    expect(text).toMatch(/secretKeyRef: { name: db-password, key: password }/);
   });
 
   it('are refused when two would have one name', async () => {

@@ -1,11 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { OfferMatch } from '../../../src/embedded/marathon/model/offer-match.ts';
 import { buildTask } from '../../../src/embedded/marathon/model/task-builder.ts';
-import {
-  javaDouble,
-  type TaskContext,
-  taskEnvironment,
-} from '../../../src/embedded/marathon/model/task-environment.ts';
+import { javaDouble, type TaskContext, taskEnvironment } from '../../../src/protocols/marathon/task-environment.ts';
 import type { AppDefinition, AppHealthCheck, PortMapping } from '../../../src/protocols/marathon/types.ts';
 import type { Offer } from '../../../src/protocols/mesos/types.ts';
 import { config, makeApp, seeded, t0 } from './make.ts';

@@ -1,12 +1,13 @@
 import { serialiseApp } from '../../../protocols/marathon/definition/normalize.ts';
 import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
+import { boundEndpoints } from '../../../protocols/marathon/pod-environment.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import type { Offer, OfferOperation } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
 import { firstTaskId, nextTaskId } from '../model/ids.ts';
 import { type ContainerTask, type Instance, isReleasable, launchOf } from '../model/instance.ts';
 import { constraintPlacements, matchOffer, type OfferMatch, type Pool, remainingOffer } from '../model/offer-match.ts';
-import { boundEndpoints, buildTaskGroup } from '../model/pod/task-group.ts';
+import { buildTaskGroup } from '../model/pod/task-group.ts';
 import { hasVolumesOf, releasableIn, release, reserve } from '../model/reservation.ts';
 import { isPod, keepsData, type RunSpec } from '../model/run-spec.ts';
 import { buildTask } from '../model/task-builder.ts';

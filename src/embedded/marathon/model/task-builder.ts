@@ -1,6 +1,7 @@
 import { usesHostNetwork } from '../../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf } from '../../../protocols/marathon/definition/path-id.ts';
 import type { MesosCommand } from '../../../protocols/marathon/pods.ts';
+import { type TaskContext, taskEnvironment } from '../../../protocols/marathon/task-environment.ts';
 import type {
   AppContainer,
   AppDefinition,
@@ -27,14 +28,13 @@ import type {
 import { defined } from '../../../support/defined.ts';
 import { shellWord } from '../../../support/shell-word.ts';
 import type { OfferMatch } from './offer-match.ts';
-import { type TaskContext, taskEnvironment } from './task-environment.ts';
 
 /**
  * Builds the task that launches an instance. Source: mesos/{TaskBuilder,PortDiscovery}.scala,
  * api/serialization/ContainerSerializer.scala, core/health/HealthCheck.scala of Marathon.
  */
 
-export type { TaskContext } from './task-environment.ts';
+export type { TaskContext } from '../../../protocols/marathon/task-environment.ts';
 
 type HostPorts = readonly (number | undefined)[];
 

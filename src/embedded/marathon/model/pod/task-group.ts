@@ -1,11 +1,17 @@
 import { usesHostNetwork } from '../../../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf } from '../../../../protocols/marathon/definition/path-id.ts';
-import type { PodContainer, PodDefinition, PodEndpoint } from '../../../../protocols/marathon/pods.ts';
+import {
+  type BoundEndpoint,
+  boundEndpoints,
+  containerEnvironment,
+  innerPort,
+} from '../../../../protocols/marathon/pod-environment.ts';
+import type { PodContainer, PodDefinition } from '../../../../protocols/marathon/pods.ts';
+import type { TaskContext } from '../../../../protocols/marathon/task-environment.ts';
 import type {
   CommandInfo,
   ContainerInfo,
   DiscoveryPort,
-  EnvironmentVariable,
   ExecutorInfo,
   HealthCheck,
   NetworkInfo,
@@ -19,7 +25,6 @@ import { defined } from '../../../../support/defined.ts';
 import { executorIdOf } from '../ids.ts';
 import type { OfferMatch } from '../offer-match.ts';
 import { checkCommandOf, labelsOf, limitsOf, linuxInfoOf, timingOf, urisOf } from '../task-builder.ts';
-import { javaDouble, labelVariables, ownVariables, type TaskContext } from '../task-environment.ts';
 
 /** The task group that launches an instance of a pod. Source: mesos/TaskGroupBuilder.scala of Marathon. */
 
@@ -27,26 +32,6 @@ export interface TaskGroupContext extends Omit<TaskContext, 'taskId' | 'random'>
   readonly instanceId: string;
   /** Ids of the tasks, in the order of the pod's containers. */
   readonly taskIds: readonly string[];
-}
-
-/** An endpoint with its host port. */
-interface BoundEndpoint extends PodEndpoint {
-  readonly container: string;
-  readonly bound: number | undefined;
-}
-
-/** The endpoints of all containers with their host ports, which are in the same order. */
-export function boundEndpoints(pod: PodDefinition, hostPorts: readonly (number | undefined)[]): BoundEndpoint[] {
-  const all = pod.containers.flatMap(({ name, endpoints = [] }) =>
-    endpoints.map((one) => ({ ...one, container: name })),
-  );
-  return all.map((endpoint, index) => ({ ...endpoint, bound: hostPorts[index] }));
-}
-
-/** The port of the endpoint inside the pod's network. */
-function innerPort(pod: PodDefinition, { containerPort, bound }: BoundEndpoint): number | undefined {
-  if (usesHostNetwork(pod)) return bound;
-  return containerPort === 0 ? bound : containerPort;
 }
 
 function discoveryPorts(pod: PodDefinition, endpoints: readonly BoundEndpoint[]): DiscoveryPort[] {
@@ -81,52 +66,6 @@ function networkInfos(pod: PodDefinition, endpoints: readonly BoundEndpoint[], b
         port_mappings: mappings.length > 0 ? mappings : undefined,
       });
     });
-}
-
-function portVariables(pod: PodDefinition, endpoints: readonly BoundEndpoint[], prefix: string): [string, string][] {
-  return endpoints.flatMap((endpoint): [string, string][] => {
-    const name = endpoint.name.toUpperCase().replace(/[^A-Z0-9_]+/g, '_');
-    const variable = (kind: string, port: number | undefined): [string, string][] =>
-      port === undefined ? [] : [[`${prefix.toUpperCase()}${kind}_${name}`, String(port)]];
-    return [
-      ...variable('ENDPOINT', innerPort(pod, endpoint)),
-      ...variable('EP_HOST', endpoint.bound),
-      ...variable('EP_CONTAINER', endpoint.containerPort === 0 ? endpoint.bound : endpoint.containerPort),
-    ];
-  });
-}
-
-/** The environment of a container. Later entries override earlier ones of the same name. */
-function environment(
-  pod: PodDefinition,
-  container: PodContainer,
-  taskId: string,
-  host: string,
-  endpoints: readonly BoundEndpoint[],
-  context: TaskGroupContext,
-): EnvironmentVariable[] {
-  const { resources, labels = {} } = container;
-  const byName = new Map<string, EnvironmentVariable>();
-  const set = (variable: EnvironmentVariable) => byName.set(variable.name, variable);
-  for (const variable of ownVariables(pod.env, pod.secrets)) set(variable);
-  for (const variable of ownVariables(container.environment ?? {}, pod.secrets)) set(variable);
-  const own: [string, string][] = [
-    ['HOST', host],
-    ['MESOS_TASK_ID', taskId],
-    ['MESOS_EXECUTOR_ID', executorIdOf(context.instanceId)],
-    ['MARATHON_APP_ID', pod.id],
-    ['MARATHON_APP_VERSION', pod.version],
-    ['MARATHON_CONTAINER_ID', container.name],
-    ['MARATHON_APP_ENFORCE_GROUP_ROLE', context.enforceRole ? 'TRUE' : 'FALSE'],
-    ['MARATHON_CONTAINER_RESOURCE_CPUS', javaDouble(resources.cpus)],
-    ['MARATHON_CONTAINER_RESOURCE_MEM', javaDouble(resources.mem)],
-    ['MARATHON_CONTAINER_RESOURCE_DISK', javaDouble(resources.disk)],
-    ['MARATHON_CONTAINER_RESOURCE_GPUS', String(resources.gpus)],
-    ...labelVariables({ ...pod.labels, ...labels }),
-    ...portVariables(pod, endpoints, context.config.envVarsPrefix ?? ''),
-  ];
-  for (const [name, value] of own) set({ name, value });
-  return [...byName.values()];
 }
 
 /** Without an image the first argument is the program; an image may have an entry point of its own. */
@@ -234,12 +173,13 @@ export function buildTaskGroup(
   context: TaskGroupContext,
 ): OfferOperation {
   const endpoints = boundEndpoints(pod, match.hostPorts);
+  const executorId = executorIdOf(context.instanceId);
   const share = createShares(match.resources);
   const whole = match.resources.filter(({ ranges, disk }) => ranges !== undefined || disk?.persistence);
   const networks = networkInfos(pod, endpoints, context.config.mesosBridgeName);
   const executor: ExecutorInfo = defined<ExecutorInfo>({
     type: 'DEFAULT',
-    executor_id: { value: executorIdOf(context.instanceId) },
+    executor_id: { value: executorId },
     framework_id: offer.framework_id,
     resources: [...share(pod.executorResources), ...whole],
     container: {
@@ -261,7 +201,13 @@ export function buildTaskGroup(
       resources: share({ cpus, mem, disk, gpus }),
       command: defined<CommandInfo>({
         ...commandOf(container),
-        environment: { variables: environment(pod, container, taskId, offer.hostname, endpoints, context) },
+        environment: {
+          variables: containerEnvironment(pod, container, offer.hostname, endpoints, {
+            ...context,
+            taskId,
+            executorId,
+          }),
+        },
         uris: urisOf(container.artifacts ?? []),
         user: container.user ?? pod.user,
       }),

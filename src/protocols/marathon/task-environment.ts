@@ -1,6 +1,6 @@
-import type { ModelConfig } from '../../../protocols/marathon/definition/config.ts';
-import type { AppDefinition } from '../../../protocols/marathon/types.ts';
-import type { EnvironmentVariable } from '../../../protocols/mesos/types.ts';
+import type { EnvironmentVariable } from '../mesos/types.ts';
+import type { ModelConfig } from './definition/config.ts';
+import type { AppDefinition } from './types.ts';
 
 /** The environment of a task. Source: mesos/{TaskBuilder,EnvironmentHelper}.scala of Marathon. */
 

@@ -1,0 +1,72 @@
+import type { MesosCommand } from '../../protocols/marathon/pods.ts';
+import { literal } from './environment.ts';
+import { type Say, sandbox } from './manifest.ts';
+
+/** How Mesos started a container. */
+export interface Launcher {
+  /**
+   * `docker`: by the Docker containerizer, which behaves as Kubernetes does. The others by the Mesos containerizer:
+   * `command` for an app, `nested` for a pod's only container, `group` for one of several.
+   */
+  readonly kind: 'docker' | 'command' | 'nested' | 'group';
+  readonly hasImage: boolean;
+  readonly overridesEntrypoint?: boolean;
+}
+
+/** The Mesos containerizer starts in the image's WORKDIR, or else in the sandbox. Kubernetes starts in `/` then. */
+const enterSandbox = `[ "$PWD" != / ] || cd ${sandbox}`;
+
+/** The `command` and `args` of a container. */
+export function commandOf(
+  command: MesosCommand,
+  launcher: Launcher,
+  say: Say,
+): { command?: string[]; args?: string[] } {
+  const { kind, hasImage, overridesEntrypoint } = launcher;
+  if (kind === 'group')
+    say(
+      'containers',
+      'A container that fails is restarted alone, not with its pod. After exit code 0, one with a shell command stays idle, even if all do; any other is restarted: move it to initContainers.',
+    );
+  if ('shell' in command) {
+    if (/MESOS_SANDBOX\}?"?\/std(out|err)\b/.test(command.shell))
+      say('cmd', 'The sandbox has no files stdout and stderr: use `kubectl logs`.');
+    if (kind === 'docker') return { command: ['/bin/sh', '-c', literal(command.shell)] };
+    return { command: ['/bin/sh', '-c', literal(initScript(launcher))], args: [literal(command.shell)] };
+  }
+  const words = command.argv.map(literal);
+  const replaces = !hasImage || overridesEntrypoint;
+  // The image may have no shell for the script.
+  if (kind !== 'docker') {
+    say('args', 'The program is now process 1: it must handle SIGTERM itself, and pass it on to its children.');
+    if (hasImage) say('args', `If the image has no WORKDIR, it started in its sandbox: set workingDir to ${sandbox}.`);
+    if (!replaces && words.length > 0)
+      say(
+        'args',
+        'If the image has no ENTRYPOINT, Mesos ran the first word of its CMD with these: set command to that.',
+      );
+  }
+  if (words.length === 0) return {};
+  return replaces ? { command: words } : { args: words };
+}
+
+/**
+ * The first process of a container, which runs the command in `$0` as Mesos' executors do. That of apps sends SIGTERM to
+ * all processes, whatever the image's stop signal, and ends a second after the command. That of pods signals only the
+ * command, and doesn't restart one that succeeded. Sources: src/launcher/{executor,default_executor}.cpp of Apache Mesos.
+ */
+function initScript({ kind }: Launcher): string {
+  const stop = kind === 'command' ? 'kill 0; wait; sleep 1' : 'kill $!; wait';
+  return [
+    enterSandbox,
+    `trap 'trap "" TERM; ${stop}; exit 143' TERM INT QUIT`,
+    `/bin/sh -c "$0" & wait $!${kind === 'group' ? ' || exit' : ''}`,
+    ...(kind === 'group' ? ['while :; do sleep 3600 & wait $!; done'] : []),
+  ].join('\n');
+}
+
+/** The command of a health check, which runs in the program's working directory. */
+export function checkCommand(command: MesosCommand, { kind }: Launcher): string[] {
+  if ('argv' in command) return command.argv.map(literal);
+  return ['/bin/sh', '-c', literal(kind === 'docker' ? command.shell : `${enterSandbox}\n${command.shell}`)];
+}

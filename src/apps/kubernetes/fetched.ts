@@ -1,0 +1,36 @@
+import type { Artifact } from '../../protocols/marathon/types.ts';
+import type { Say } from './manifest.ts';
+
+/** The path of a fetched file in the sandbox. */
+export const fetchedAs = ({ uri, destPath }: Artifact) => destPath || uri.slice(uri.lastIndexOf('/') + 1);
+
+const isUnpacked = (artifact: Artifact) =>
+  artifact.extract && !artifact.executable && /\.(tar|tgz|tbz2|txz|zip|gz|tar\.(bz2|xz))$/.test(fetchedAs(artifact));
+
+/** Marathon's documentation has `docker.tar.gz`, with `.docker/config.json` in it. */
+const loginArchive = /^\.?docker([-_.]?(auth|cfg|config|cred(ential)?s?|hub|login|registry))*\.(tar\.gz|tgz|tar|zip)$/;
+
+function isLogin(artifact: Artifact): boolean {
+  if (isUnpacked(artifact)) return loginArchive.test(fetchedAs(artifact));
+  return [artifact.uri, fetchedAs(artifact)].some((path) => /(^|\/)\.docker(cfg|\/config\.json)$/.test(path));
+}
+
+/** Whether it put files into the sandbox whose names the definition doesn't tell. */
+export const isArchive = (artifact: Artifact) => isUnpacked(artifact) && !isLogin(artifact);
+
+/** What gave the agent the login for the registry of an image. */
+export function loginsOf(artifacts: readonly Artifact[], hasImage: boolean): Artifact[] {
+  return hasImage ? artifacts.filter(isLogin) : [];
+}
+
+/** Says what to do about the files that Mesos fetched before the start. */
+export function sayFetched(field: string, artifacts: readonly Artifact[], hasImage: boolean, say: Say): void {
+  const logins = loginsOf(artifacts, hasImage);
+  for (const artifact of artifacts)
+    say(
+      field,
+      logins.includes(artifact)
+        ? `${fetchedAs(artifact)} is taken for the registry's login. If it has other files, put them into the image.`
+        : `Nothing is fetched into the sandbox. Put this elsewhere in the image, and let the program look there: ${JSON.stringify(artifact)}`,
+    );
+}

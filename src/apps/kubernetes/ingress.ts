@@ -1,0 +1,72 @@
+import type { Labels } from '../../protocols/marathon/types.ts';
+import type { Manifest, Say } from './manifest.ts';
+import { declaredPorts, type Port } from './ports.ts';
+
+const isHost = (text: string) =>
+  /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(text) && !/^[\d.]+$/.test(text);
+
+/** The Ingress for the hosts that marathon-lb served. */
+export function ingressOf(name: string, own: Labels, labels: Labels, ports: readonly Port[], say: Say): Manifest[] {
+  const handled = new Set(['HAPROXY_GROUP']);
+  const rules = declaredPorts(ports).flatMap((port, i) => {
+    const key = (suffix: string) => `HAPROXY_${i}_${suffix}`;
+    const given = labels[key('VHOST')]?.split(',').map((host) => host.trim().toLowerCase()) ?? [];
+    const hosts = given.filter(isHost);
+    if (hosts.length === 0) return [];
+    for (const suffix of ['VHOST', 'PATH', 'ENABLED']) handled.add(key(suffix));
+    if (!/^(true|t|yes|y)$/i.test(labels[key('ENABLED')] ?? 'true')) {
+      say('labels', `${key('ENABLED')} is off, so the Ingress has no rule for ${hosts.join()}.`);
+      return [];
+    }
+    if (hosts.length < given.length) sayLeftOut(key('VHOST'), given.filter((host) => !isHost(host)).join(), say);
+    const backend = { service: { name, port: { name: port.name } } };
+    const paths = pathsOf(key('PATH'), labels[key('PATH')], say).map((path) => ({ path, pathType: 'Prefix', backend }));
+    return paths.length === 0 ? [] : hosts.map((host) => ({ host, http: { paths } }));
+  });
+  for (const [key, value] of Object.entries(labels))
+    if (key.startsWith('HAPROXY_') && !handled.has(key)) sayLeftOut(key, value, say);
+  const group = labels.HAPROXY_GROUP;
+  if (rules.length === 0) {
+    if (group)
+      say('labels', `marathon-lb's group '${group}' served its ports. A Service of type LoadBalancer does that.`);
+    return [];
+  }
+  say(
+    'labels',
+    `The Ingress needs an ingressClassName${group ? `, in place of the group '${group}'` : ''}, and for HTTPS a certificate under tls.`,
+  );
+  return [{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name, labels: own }, spec: { rules } }];
+}
+
+function sayLeftOut(key: string, value: string, say: Say): void {
+  say(
+    'labels',
+    `${key}=${value} told marathon-lb what to do. Set it in your Ingress controller, most often by annotations of the Ingress.`,
+  );
+}
+
+/** Without HAProxy's quotes and escapes, and without what Kubernetes refuses in a prefix. */
+const isPrefix = (word: string) => word.startsWith('/') && !/["'\\#]|\/\/|\/\.\.?(\/|$)|%2f/i.test(word);
+
+/**
+ * The prefixes of a `HAPROXY_{n}_PATH`, which has the arguments of HAProxy's `path_beg`: flags, then paths. What isn't
+ * understood gives none, so that no more is exposed than before.
+ */
+function pathsOf(key: string, value: string | undefined, say: Say): string[] {
+  if (!value) return ['/'];
+  const [, flags = '', rest = ''] = /^((?:(?:-i|-m\s+beg|--)\s+)*)(.*)$/s.exec(value.trim()) ?? [];
+  const paths = rest.split(/\s+/);
+  if (!paths.every(isPrefix)) {
+    say('labels', `${key}=${value} is no list of path prefixes, so the Ingress has no rule for that port: write one.`);
+    return [];
+  }
+  if (flags.includes('-i'))
+    say('labels', `${key} ignored case, and the Ingress doesn't: add the other spellings that clients use.`);
+  const partial = paths.find((path) => !path.endsWith('/'));
+  if (partial)
+    say(
+      'labels',
+      `${key} also matched ${partial}x. The Ingress matches whole segments: add such paths if there are any.`,
+    );
+  return [...new Set(paths)];
+}

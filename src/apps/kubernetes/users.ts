@@ -1,0 +1,50 @@
+import type { Launcher } from './command.ts';
+import type { Say } from './manifest.ts';
+
+/** Users whose group has the same number, on most systems. */
+const knownUsers = new Map([
+  ['root', 0],
+  ['nobody', 65534],
+]);
+
+const idOf = (user: string) => (/^\d+$/.test(user) ? Number(user) : knownUsers.get(user));
+
+/** The part of a container's `securityContext` that says as whom it runs. */
+export function userOf(user: string | undefined, { kind, hasImage }: Launcher, say: Say): Record<string, number> {
+  if (kind === 'docker') {
+    if (user !== undefined)
+      say(
+        'user',
+        `The Docker containerizer didn't run the program as '${user}', but as the image's user, and so does Kubernetes. For another, set runAsUser under securityContext.`,
+      );
+    return {};
+  }
+  if (user === undefined) {
+    if (hasImage)
+      say(
+        'user',
+        "Mesos ignored the image's USER and took Marathon's, usually root. If the image has one and the program needs root, set runAsUser under securityContext to 0.",
+      );
+    return {};
+  }
+  const id = idOf(user);
+  if (id !== undefined) return { runAsUser: id, ...(knownUsers.has(user) && { runAsGroup: id }) };
+  say(
+    'user',
+    `Kubernetes knows users by number: set runAsUser and runAsGroup under securityContext to those of '${user}'.`,
+  );
+  return {};
+}
+
+/** The part of a pod that lets its users write to its claims, as Mesos did by making the task's user their owner. */
+export function volumeOwnerOf(users: readonly (string | undefined)[], say: Say): { securityContext?: object } {
+  const named = users.filter((user) => user !== undefined).filter((user) => idOf(user) !== 0);
+  const fsGroup = named.map(idOf).find((id) => id !== undefined);
+  if (fsGroup !== undefined) return { securityContext: { fsGroup, fsGroupChangePolicy: 'OnRootMismatch' } };
+  for (const user of named)
+    say(
+      'user',
+      `'${user}' owned the persistent volumes: set fsGroup under the pod's securityContext to its group's number.`,
+    );
+  return {};
+}
