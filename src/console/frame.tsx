@@ -6,12 +6,14 @@ import { cluster, deployments, loaded, workloads } from './data/store.ts';
 import { nodeServing } from './model/cluster.ts';
 import { type Route, sectionTitles } from './model/routes.ts';
 import { needsAttention } from './model/workloads.ts';
+import { ActivityPage } from './pages/activity.tsx';
 import { AppPage } from './pages/app.tsx';
 import { AppsPage } from './pages/apps.tsx';
 import { DeploymentsPage } from './pages/deployments.tsx';
 import { InternalsPage } from './pages/internals.tsx';
 import { NewPage } from './pages/new.tsx';
 import { NodesPage } from './pages/nodes.tsx';
+import { TaskOutputPage } from './pages/task-output.tsx';
 import { Notices } from './parts/notices.tsx';
 import { OutageBar } from './parts/outage-bar.tsx';
 import { Ago, now } from './parts/time.tsx';
@@ -39,6 +41,10 @@ function pageOf(to: Route) {
       return <NewPage />;
     case 'app':
       return <AppPage key={to.id} route={to} />;
+    case 'activity':
+      return <ActivityPage />;
+    case 'output':
+      return <TaskOutputPage key={to.task} agent={to.agent} task={to.task} />;
     case 'deployments':
       return <DeploymentsPage />;
     case 'nodes':
@@ -75,6 +81,9 @@ function TopBar() {
         <a href="#/apps" aria-current={current('apps', 'app', 'new')}>
           Apps
           <Count number={troubled} tone="bad" meaning="need attention" />
+        </a>
+        <a href="#/activity" aria-current={current('activity', 'output')}>
+          Activity
         </a>
         <a href="#/deployments" aria-current={current('deployments')}>
           Deployments
@@ -168,6 +177,10 @@ function titleOf(to: Route): string {
       return 'New app';
     case 'app':
       return to.tab === 'tasks' ? to.id : `${to.id}, ${to.tab}`;
+    case 'activity':
+      return 'Activity';
+    case 'output':
+      return 'Output of a task';
     case 'deployments':
       return 'Deployments';
     case 'nodes':

@@ -170,6 +170,19 @@ describe.skipIf(
     },
   );
 
+  step('without a quorum, a console that is opened says why it shows no apps', async () => {
+    const { hostname } = new URL(page.url());
+    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+    const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
+    const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
+    await place.json('node', 'kill', (await other.getAttribute('aria-label'))!);
+    await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
+    await page.getByRole('link', { name: 'Apps' }).click();
+    await page.getByText('No Marathon leads').waitFor();
+    await page.reload();
+    await page.getByText('The console can’t show the apps until Marathon is available.').waitFor();
+  });
+
   it('the page logged no errors', () => {
     expect(complaints).toEqual([]);
   });

@@ -1,5 +1,6 @@
 import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.ts';
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
 import { launch, program } from '../support/chromium.mjs';
@@ -402,6 +403,118 @@ describe.skipIf(
         .getByText(/of 4 MB/)
         .waitFor();
       expect(await barriers(page)).toEqual([]);
+    });
+  });
+
+  it('refuses to restore only the files of an app, and warns when it restores the rest', async () => {
+    const version = (commit: string, more = {}) => ({
+      ...sleeper,
+      cmd: 'exec /src/shop/run',
+      instances: 0,
+      labels: { 'devcluster.folder': '/src/shop', 'devcluster.commit': commit.repeat(40) },
+      ...more,
+    });
+    await deploy({ id: '/folder', ...version('a') });
+    await ask('PUT', 'apps/folder?force=true', version('b'));
+    const page = await visit('#/apps/%2Ffolder/versions');
+    await page.getByRole('button', { name: 'Restore it' }).click();
+    await seen(page, 'Nothing was changed: that version of /folder has the same definition');
+    await seen(page, 'git -C /src/shop checkout aaaaaaaaaaaa');
+    expect(await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').count()).toBe(2);
+
+    await ask('PUT', 'apps/folder?force=true', version('c', { mem: 64 }));
+    await page.getByRole('list', { name: 'Versions' }).getByRole('listitem').nth(2).waitFor();
+    await page.reload();
+    await page.getByRole('button', { name: 'Restore it' }).click();
+    await seen(
+      page,
+      /Only the definition is restored: .* files in \/src\/shop, which may not be at that version's bbbbbbb/,
+    );
+    const { app } = (await (await fetch(`${marathon}/v2/apps/folder`)).json()) as {
+      app: { mem: number; labels: object };
+    };
+    expect(app.mem).toBe(32);
+    expect(Object.keys(app.labels)).not.toContain('devcluster.commit');
+  });
+
+  describe('the Activity page', () => {
+    const streamOf = (page: Page) => page.getByRole('region', { name: 'History and output' });
+
+    it('has history and output as text on one connection, filters in the address, and links to crashes', async () => {
+      await deploy({ ...sleeper, id: '/lunch/calm' });
+      const requests: string[] = [];
+      const page = await visit('#/activity?app=/lunch', {}, async (page) => {
+        page.on('request', (request) => requests.push(new URL(request.url()).pathname));
+      });
+      const stream = streamOf(page);
+      await stream.getByText('I am lunch_calm').waitFor();
+      const cmd = `echo starting; printf '\\033[31m<b>no</b> database\\n' >&2; exit 3`;
+      await deploy({ ...sleeper, id: '/lunch/crash', cmd, backoffSeconds: 300 });
+      await stream.getByText('exited with 3').waitFor();
+      await stream.locator('.stderr').getByText('<b>no</b> database', { exact: true }).first().waitFor();
+      expect(requests.filter((path) => path.includes('activity'))).toEqual(['/api/activity']);
+      const colorOf = (app: string) =>
+        page.evaluate(`getComputedStyle(document.querySelector('.app-color[title="${app}"]')).color`);
+      expect(await colorOf('/lunch/calm')).not.toBe(await colorOf('/lunch/crash'));
+      await page.getByRole('searchbox').fill('lunch');
+      for (const colorScheme of ['light', 'dark'] as const) {
+        await page.emulateMedia({ colorScheme });
+        expect(await barriers(page)).toEqual([]);
+        await keepPicture(page, `TMP ${colorScheme}`);
+      }
+
+      await page.getByRole('button', { name: 'Show all' }).press('Enter');
+      await page.getByRole('button', { name: /^\/lunch\/crash/ }).press('Space');
+      await page.getByRole('searchbox').fill('database');
+      await page.waitForURL(/app=%2Flunch%2Fcrash&text=database/);
+      await page.setViewportSize({ width: 360, height: 700 });
+      await page.reload();
+      await stream.locator('.stderr mark').first().waitFor();
+      await keepPicture(page, 'TMP phone');
+      expect(await stream.textContent()).not.toMatch(/calm|starting/);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
+
+      await ask('DELETE', 'apps/lunch/crash?force=true');
+      await stream.getByRole('link', { name: 'See its output' }).press('Enter');
+      await page.getByRole('region', { name: 'stderr' }).getByText('<b>no</b> database').waitFor();
+      expect(await barriers(page)).toEqual([]);
+      await page.goto(page.url().replace(/\d+$/, '99'));
+      await seen(page, 'Its node no longer has the output of this task.');
+    });
+
+    it('stays still while it is read, with 200 tasks and one that writes without pause', async () => {
+      const busy = await startBusyCluster();
+      onTestFinished(cleanUp);
+      const page = await newPage();
+      await page.goto(`${busy.url}/#/activity`);
+      const stream = streamOf(page);
+      await seen(page, 'This history is partial');
+      await stream.getByText('y', { exact: true }).nth(150).waitFor();
+      await page.getByRole('button', { name: 'Pause' }).focus();
+      await page.keyboard.press('Tab');
+      await page.keyboard.press('Home');
+      await seen(page, 'Paused');
+      await expect.poll(() => stream.evaluate(({ scrollTop }) => scrollTop), { timeout: patienceMs }).toBe(0);
+      const view = () => stream.evaluate(({ scrollTop, innerHTML }) => [scrollTop, innerHTML]);
+      const before = await view();
+      busy.stdout.set(taskIdOf('quiet', 7), 'hello from 7\nstill here\n');
+      const hasRead = () => busy.agent.requests.findIndex(({ query }) => query.get('length') === '11');
+      const roundsSince = () => busy.agent.requests.slice(hasRead()).filter(({ url }) => /noisy.*length/.test(url));
+      await expect.poll(() => hasRead() >= 0 && roundsSince().length > 1, { timeout: patienceMs }).toBe(true);
+      expect(await view()).toEqual(before);
+
+      const first = await stream.locator('.entry').first().elementHandle();
+      const place = await first!.boundingBox();
+      await page.keyboard.press('Tab');
+      await page.keyboard.press('Enter');
+      await stream.locator('.entry').nth(399).waitFor();
+      expect((await first!.boundingBox())!.y).toBeCloseTo(place!.y, -1);
+      await keepPicture(page, 'TMP busy');
+
+      await page.keyboard.press('End');
+      await page.getByRole('searchbox').fill('-noisy');
+      await stream.getByText('still here').waitFor();
+      expect(await stream.getByText('hello from').count()).toBe(199);
     });
   });
 

@@ -1,14 +1,80 @@
+import { computed, signal } from '@preact/signals';
 import { partialActivity } from '../../apps/activity/partial.ts';
-import { type Activity, type ActivityQuery, activityRequest } from '../../protocols/marathon/activity.ts';
-import { readApps } from './marathon.ts';
-import { getJson, RequestError } from './requests.ts';
+import type { ActivityMessage } from '../../protocols/console-activity.ts';
+import type { Activity } from '../../protocols/marathon/activity.ts';
+import { byTime, type Position, type Row, rowOfEntry, rowsOfChunk, trimFairly } from '../model/activity.ts';
+import { apps, cluster } from './store.ts';
 
-/** What happened to apps and the cluster; partial if that Marathon keeps no record. */
-export async function readActivity(query: ActivityQuery, signal?: AbortSignal): Promise<Activity> {
-  try {
-    return await getJson<Activity>(`marathon${activityRequest(query)}`, signal);
-  } catch (error) {
-    if (!(error instanceof RequestError) || error.status === 0 || error.status >= 500) throw error;
-    return partialActivity([...(await readApps()).values()], query);
+const most = { lines: 10_000, entries: 2000, positions: 10_000 };
+const renderMs = 200;
+const retryMs = 1000;
+
+const recorded = signal<Activity | undefined>(undefined);
+const lines = signal<readonly Row[]>([]);
+const positions = new Map<string, Position>();
+/** `marathon`, `mesos` and the ids of agents. */
+export const unreadable = signal<readonly string[]>([]);
+
+/** What happened to apps and the cluster; undefined until that is known. */
+export const activity = computed(() =>
+  recorded.value?.partial ? partialActivity([...apps.value.values()], {}) : recorded.value,
+);
+
+const entryRows = computed(() => {
+  const nodeAt = (address: string) =>
+    cluster.value?.nodes.find(({ services }) => services.some((each) => each.address === address))?.name;
+  return (activity.value?.entries ?? []).map((entry) => rowOfEntry(entry, nodeAt));
+});
+
+/** The history and the output, oldest first. */
+export const activityRows = computed(() => byTime([...lines.value, ...entryRows.value]));
+
+/** Follows the history and the output until the returned function is called. */
+export function followActivity(): () => void {
+  let events: EventSource;
+  let retry: ReturnType<typeof setTimeout> | undefined;
+  const added: Row[] = [];
+  const render = () => {
+    if (added.length > 0) lines.value = trimFairly(byTime([...lines.peek(), ...added.splice(0)]), most.lines);
+  };
+  const open = () => {
+    unreadable.value = [];
+    events = new EventSource('api/activity');
+    events.onmessage = ({ data }) => added.push(...take(JSON.parse(data)));
+    events.onerror = () => {
+      events.close();
+      retry = setTimeout(open, retryMs);
+    };
+  };
+  open();
+  const rendering = setInterval(render, renderMs);
+  return () => {
+    events.close();
+    clearTimeout(retry);
+    clearInterval(rendering);
+    render();
+  };
+}
+
+/** @returns new lines of output */
+function take(message: ActivityMessage): Row[] {
+  if (message.type === 'output') {
+    const { chunk } = message;
+    const file = `${chunk.task} ${chunk.stream}`;
+    const before = positions.get(file);
+    positions.delete(file);
+    positions.set(file, { next: chunk.next, at: chunk.at });
+    if (positions.size > most.positions) positions.delete(positions.keys().next().value ?? '');
+    return rowsOfChunk(chunk, before);
   }
+  if (message.type === 'history') {
+    const { entries, isAll, partial } = message;
+    const ids = new Set(entries.map(({ id }) => id));
+    const kept = isAll ? [] : (recorded.peek()?.entries ?? []).filter(({ id }) => !ids.has(id));
+    recorded.value = { entries: [...kept, ...entries].slice(-most.entries), partial };
+  } else {
+    const others = unreadable.peek().filter((source) => source !== message.source);
+    unreadable.value = message.isReadable ? others : [...others, message.source];
+  }
+  return [];
 }

@@ -1,8 +1,8 @@
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import { type Component, componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
-import { happeningsBetween, isAlone } from '../model/cluster.ts';
+import { happeningsBetween, isAlone, leaderOf, outageOf } from '../model/cluster.ts';
 import { joinStale, nothingStale, type Stale, staleBy } from '../model/staleness.ts';
 import { mesosChanges } from './agents.ts';
 import { drafts } from './drafts.ts';
@@ -29,6 +29,13 @@ export interface Connection {
 }
 
 export const connection = signal<Connection>({ console: 'connecting', marathon: undefined, mesos: undefined });
+
+/** During an outage, requests to Marathon may hang instead of failing. */
+export const isMarathonUnavailable = computed(() => {
+  const { console: server, marathon, apps } = connection.value;
+  if (server === 'lost' || marathon === 'lost' || apps !== undefined) return true;
+  return cluster.value !== undefined && outageOf(cluster.value) !== undefined && !leaderOf(cluster.value, 'marathon');
+});
 
 const everything: Stale = { ids: 'all', deployments: true };
 /** Events come in bursts; the changed data is requested once for each. */

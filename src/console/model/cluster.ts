@@ -90,7 +90,7 @@ export function isAlone(cluster: ConsoleCluster, origin: string): boolean {
 }
 
 /** The name of the node with the leading service of this kind. */
-function leaderOf(cluster: ConsoleCluster, component: string): string | undefined {
+export function leaderOf(cluster: ConsoleCluster, component: string): string | undefined {
   return cluster.nodes.find(({ services }) => services.some((each) => each.component === component && each.leader))
     ?.name;
 }

@@ -34,6 +34,8 @@ export type Route =
   | { page: 'apps'; group?: string }
   | { page: 'new' }
   | { page: 'app'; id: string; tab: AppTab; task?: string; view?: TaskView }
+  | { page: 'activity' }
+  | { page: 'output'; agent: string; task: string }
   | { page: 'deployments' }
   | { page: 'nodes' }
   /** `item`: a path of ZooKeeper, or a service as `node-1/marathon`. */
@@ -70,6 +72,8 @@ export function parseRoute(hash: string): Route {
   if (first === 'newapp' || first === 'new') return { page: 'new' };
   if (first === 'group' && second) return { page: 'apps', group: absolute(second) };
   if (first === 'apps' && second) return appRoute(absolute(second), third, fourth);
+  if (first === 'activity') return { page: 'activity' };
+  if (first === 'output' && second && third) return { page: 'output', agent: second, task: third };
   if (first === 'deployments') return { page: 'deployments' };
   if (first === 'nodes') return { page: 'nodes' };
   const section = first === 'slaves' ? 'agents' : sections.find((each) => each === first);
@@ -93,6 +97,8 @@ export function formatRoute(route: Route): string {
       if (!route.task) return hash('apps', route.id);
       return hash('apps', route.id, route.task, ...(route.view && route.view !== 'output' ? [route.view] : []));
     }
+    case 'output':
+      return hash('output', route.agent, route.task);
     case 'internals':
       return hash(route.section, ...(route.item ? [route.item] : []));
     default:

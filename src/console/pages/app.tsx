@@ -13,7 +13,7 @@ import { type MesosTasks, rememberedTasks } from '../model/tasks.ts';
 import type { Workload } from '../model/workloads.ts';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { Loading } from '../parts/loading.tsx';
+import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { perform } from '../parts/notices.tsx';
 import { toneOf, Why } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
@@ -41,7 +41,7 @@ export function AppPage({ route }: { route: AppRoute }) {
       rememberedTasks(await sendJson<MesosTasks>('POST', 'mesos/api/v1', { type: 'GET_TASKS' }, signal)),
     [present],
   );
-  if (!loaded.value) return <Loading what={id} />;
+  if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
   // The page does without, if Mesos doesn't tell.
   const tasks = remembered ?? (error === undefined ? undefined : []);
@@ -74,7 +74,7 @@ function Missing({ id }: { id: string }) {
     await refresh({ ids: new Set([id]) });
     return true;
   }, [id]);
-  if (!isAsked) return <Loading what={id} />;
+  if (!isAsked) return <LoadingFromMarathon what={id} />;
   return (
     <div class="page">
       <p class="panel empty">

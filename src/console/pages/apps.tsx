@@ -9,7 +9,7 @@ import { formatCpus, formatMemory, plural } from '../model/format.ts';
 import { placeOf } from '../model/places.ts';
 import { formatRoute } from '../model/routes.ts';
 import { type Condition, conditions, type Workload } from '../model/workloads.ts';
-import { Loading } from '../parts/loading.tsx';
+import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { Why } from '../parts/sentence.tsx';
 import { VirtualRows } from '../parts/virtual-rows.tsx';
 import { Attention } from './attention.tsx';
@@ -34,7 +34,7 @@ const labels = computed(() => offeredLabels(workloads.value));
 const rowHeight = 38;
 
 export function AppsPage({ group }: { group: string }) {
-  if (!loaded.value) return <Loading what="the apps" />;
+  if (!loaded.value) return <LoadingFromMarathon what="the apps" />;
   const all = workloads.value;
   return (
     <div class="page">

@@ -6,7 +6,7 @@ import { apps, deployments, loaded, troubles, workloads } from '../data/store.ts
 import { endedBy, generationsOf, type Step, stepsOf } from '../model/deployments.ts';
 import { formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
-import { Loading } from '../parts/loading.tsx';
+import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
 import { perform } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
@@ -14,7 +14,7 @@ import { toneOf, Why } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 
 export function DeploymentsPage() {
-  if (!loaded.value) return <Loading what="the deployments" />;
+  if (!loaded.value) return <LoadingFromMarathon what="the deployments" />;
   return (
     <div class="page">
       <header>

@@ -5,7 +5,7 @@ import { drafts } from '../data/drafts.ts';
 import { apps, loaded, pods } from '../data/store.ts';
 import { absolute, type Route } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
-import { Loading } from '../parts/loading.tsx';
+import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DefinitionForm } from './definition-form.tsx';
 
 const examples = {
@@ -61,7 +61,7 @@ export function LeftDraft({ id }: { id: string }) {
 
 export function NewPage() {
   const [kind, setKind] = useState<'app' | 'pod'>('app');
-  if (!loaded.value) return <Loading />;
+  if (!loaded.value) return <LoadingFromMarathon what="this form" />;
   return (
     <div class="page">
       <header>

@@ -4,7 +4,7 @@ import { isThere } from '../../apps/troubles/lost-nodes.ts';
 import type { ConsoleCluster, ConsoleNode, ConsoleService } from '../../protocols/console.ts';
 import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { type Agent, agents } from '../data/agents.ts';
-import { titleOf } from '../data/live.ts';
+import { isMarathonUnavailable, titleOf } from '../data/live.ts';
 import { nodeOf } from '../data/places.ts';
 import { apps, cluster, happenings, loaded } from '../data/store.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
@@ -125,7 +125,9 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
         </p>
       )}
       <p>
-        <strong>{loaded.value ? plural(tasks, 'task') : 'Loading its tasks…'}</strong>{' '}
+        <strong>
+          {loaded.value ? plural(tasks, 'task') : isMarathonUnavailable.value ? 'Tasks unknown' : 'Loading its tasks…'}
+        </strong>{' '}
         {here.slice(0, shownApps).map(({ id, count }) => (
           <a key={id} href={formatRoute({ page: 'app', id, tab: 'tasks' })}>
             {id}

@@ -37,7 +37,7 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
   const events = createEventHub(sources, { name: 'cluster', document: cluster }, clock, log);
   const isSilent = createSilentNodes(settings, network, clock);
   const policy = pagePolicy(settings.cluster.consoles.slice(1));
-  const routes = [...serviceRoutes(settings, services), ...ownRoutes(settings, context, cluster, events)];
+  const routes = [...serviceRoutes(settings, services), ...ownRoutes(settings, context, services, cluster, events)];
   return {
     async answer(request, response) {
       const { path } = request;

@@ -1,6 +1,7 @@
 import type { ConsoleCluster, ConsoleSettings } from '../../protocols/console.ts';
 import { HttpError, type HttpHandler, type HttpRequest, type handled } from '../../support/http-server.ts';
 import type { ServiceContext } from '../service.ts';
+import { streamActivity } from './activity.ts';
 import { dnsUrl } from './cluster-info.ts';
 import type { EventHub } from './events.ts';
 import { streamLog } from './logs.ts';
@@ -54,6 +55,7 @@ export function serviceRoutes(settings: ConsoleSettings, services: Services): Ap
 export function ownRoutes(
   settings: ConsoleSettings,
   context: ServiceContext,
+  services: Services,
   cluster: () => Promise<ConsoleCluster>,
   events: EventHub,
 ): ApiRoute[] {
@@ -82,6 +84,7 @@ export function ownRoutes(
         return actOnNode(settings, params);
       },
     },
+    { path: /^\/api\/activity$/, handler: (_request, response) => streamActivity(services, context.clock, response) },
     { path: /^\/api\/events$/, handler: (_request, response) => events.attach(response) },
   ];
 }

@@ -142,12 +142,12 @@ export async function startConsole(
 }
 
 /** A page that listens to the console's events. */
-export async function listen(url: string): Promise<{ heard: unknown[]; close(): void }> {
+export async function listen(url: string, stream = 'events'): Promise<{ heard: unknown[]; close(): void }> {
   const stop = new AbortController();
-  const stream = await httpStream(`${url}/api/events`, { signal: stop.signal });
+  const answer = await httpStream(`${url}/api/${stream}`, { signal: stop.signal });
   const heard: unknown[] = [];
   void (async () => {
-    for await (const data of eventData(stream)) heard.push(JSON.parse(data));
+    for await (const data of eventData(answer)) heard.push(JSON.parse(data));
   })().catch(() => {});
   cleanUps.push(() => stop.abort());
   return { heard, close: () => stop.abort() };

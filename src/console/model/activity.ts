@@ -1,0 +1,111 @@
+import { describeActivity } from '../../apps/activity/text.ts';
+import { withoutAgentLines } from '../../apps/tasks/files.ts';
+import { timeOfLine } from '../../apps/tasks/line-time.ts';
+import { type OutputChunk, parseTaskId } from '../../protocols/console-activity.ts';
+import { type ActivityEntry, appOfEntry } from '../../protocols/marathon/activity.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { terminalText } from '../../support/terminal-text.ts';
+import { formatBytes, formatTime } from './format.ts';
+import type { Query } from './routes.ts';
+
+/** A line of output, or an entry of the history. */
+export interface Row {
+  readonly key: string;
+  readonly kind: 'stdout' | 'stderr' | 'skipped' | 'good' | 'bad' | 'plain';
+  /** In ms since 1970. */
+  readonly at: number;
+  /** Set if it may have been written at any time since `at`. */
+  readonly isUndated?: boolean;
+  /** `/` for the cluster. */
+  readonly app: string;
+  readonly text: string;
+  /** The last line of a task that crashed. */
+  readonly line?: string | undefined;
+  readonly task?: string | undefined;
+  readonly agent?: string | undefined;
+}
+
+/** How far a file was received, and when. */
+export type Position = Pick<OutputChunk, 'next' | 'at'>;
+
+const longestLine = 2000;
+/** Output that is read this soon after it can have been written counts as written when it was read. */
+const recentMs = 3000;
+
+/** The lines of a chunk that weren't received before. */
+export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): Row[] {
+  const { agent, task, stream, offset, since, at: readAt } = chunk;
+  const known = before?.next ?? 0;
+  const repeated = since === undefined ? 0 : Math.max(0, known - offset);
+  if (repeated > 0 && known >= chunk.next) return [];
+  const text = repeated ? new TextDecoder().decode(new TextEncoder().encode(chunk.text).slice(repeated)) : chunk.text;
+  const earliest = since === undefined ? readAt : Math.max(since, before?.at ?? 0);
+  const isOld = readAt - earliest > recentMs;
+  const source = { app: parseTaskId(task)?.app ?? task, task, agent };
+  const key = `${task} ${stream} ${offset} ${readAt}`;
+  let at = isOld ? earliest : readAt;
+  const lines = (stream === 'stderr' ? withoutAgentLines(text) : text).match(/[^\n]*\n|[^\n]+/g) ?? [];
+  const rows = lines.map((line, i): Row => {
+    const stated = (isOld && timeOfLine(line)) || 0;
+    // Any other time is about something else, or in another time zone.
+    const isDated = stated > at - 1000 && stated <= readAt;
+    if (isDated) at = Math.max(at, stated);
+    const shown = terminalText(line.slice(0, longestLine), false).trimEnd() + (line.length > longestLine ? ' …' : '');
+    return { ...source, key: `${key} ${i}`, kind: stream, at, isUndated: isOld && !isDated, text: shown };
+  });
+  if (offset <= known) return rows;
+  const notice = `${formatBytes(offset - known)} of ${stream} skipped`;
+  return [{ ...source, key, kind: 'skipped', at: rows[0]?.at ?? at, isUndated: isOld, text: notice }, ...rows];
+}
+
+export function rowOfEntry(entry: ActivityEntry, nodeAt: (address: string) => string | undefined): Row {
+  const isCrash = entry.type === 'crash';
+  const { subject, text, tone } = describeActivity(isCrash ? { ...entry, line: '' } : entry, {
+    nodeAt,
+    time: formatTime,
+  });
+  const app = appOfEntry(entry);
+  return {
+    key: `${entry.id} ${entry.type} ${app}`,
+    kind: tone,
+    at: Date.parse(entry.at),
+    app,
+    text: app === '/' ? `${subject} ${text}` : text,
+    ...(isCrash && { line: terminalText(entry.line ?? '', false), task: entry.taskId, agent: entry.agentId }),
+  };
+}
+
+export function isEntry({ kind }: Row): boolean {
+  return kind === 'good' || kind === 'bad' || kind === 'plain';
+}
+
+export function byTime(rows: readonly Row[]): Row[] {
+  return rows.toSorted((a, b) => a.at - b.at);
+}
+
+/** At most `most` lines. The streams with the most lines lose their oldest, so that a busy one displaces no other. */
+export function trimFairly(rows: readonly Row[], most: number): readonly Row[] {
+  if (rows.length <= most) return rows;
+  const streamOf = ({ task, kind }: Row) => `${task} ${kind}`;
+  const counts = new Map<string, number>();
+  const newer = rows.toReversed().map((row) => {
+    const count = counts.get(streamOf(row)) ?? 0;
+    counts.set(streamOf(row), count + 1);
+    return count;
+  });
+  const limit = Math.max(1, Uint32Array.from(newer).sort()[most] ?? 0);
+  return rows.filter((_, i) => (newer[rows.length - 1 - i] ?? 0) < limit).slice(-most);
+}
+
+/** `app` has apps or groups, separated by commas; `text` has words, of which those after `-` must be absent. */
+export function filterOf({ app = '', show = '', text = '' }: Query): (row: Row) => boolean {
+  const groups = app.split(',').filter(Boolean);
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  return (row) => {
+    if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isWithin(row.app, group))) return false;
+    if (show === 'errors' && row.kind !== 'stderr' && row.kind !== 'bad') return false;
+    if (show === (isEntry(row) ? 'output' : 'events')) return false;
+    const all = words.length > 0 ? `${row.app} ${row.text} ${row.line ?? ''}`.toLowerCase() : '';
+    return words.every((word) => (/^-./.test(word) ? !all.includes(word.slice(1)) : all.includes(word)));
+  };
+}

@@ -1,0 +1,42 @@
+import { parseTaskId } from '../../protocols/console-activity.ts';
+import { RequestError } from '../data/requests.ts';
+import { browse, sandboxOf } from '../data/sandbox.ts';
+import { frameworkId } from '../data/store.ts';
+import { formatRoute } from '../model/routes.ts';
+import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
+import { useResource } from '../parts/use-resource.ts';
+import { Output } from '../task/output.tsx';
+
+/** A task's output from its agent, which has it even after its app was removed or the master has forgotten it. */
+export function TaskOutputPage({ agent, task }: { agent: string; task: string }) {
+  const { app = '/', executor = task, folder } = parseTaskId(task) ?? {};
+  const sandbox = sandboxOf(agent, frameworkId.value ?? '', executor, folder);
+  const { value: files, error } = useResource(
+    async (signal) => {
+      if (frameworkId.value === undefined) return undefined;
+      return browse(agent, sandbox.path, signal).catch((error: unknown) => {
+        // The console's own 404, for an unknown agent, has a message.
+        if (error instanceof RequestError && error.message === 'Status 404') return [];
+        throw error;
+      });
+    },
+    [sandbox.path],
+  );
+  if (frameworkId.value === undefined) return <LoadingFromMarathon what="the output" />;
+  const hasErrors = files?.some(({ path, size }) => path.endsWith('/stderr') && size > 0) ?? false;
+  return (
+    <div class="page activity-task">
+      <header>
+        <h1>
+          Output of <a href={formatRoute({ page: 'app', id: app, tab: 'tasks' })}>{app}</a>
+        </h1>
+        <span class="soft">{task}</span>
+      </header>
+      <section class="panel filling" aria-label="Output">
+        {!files && (error ? <p class="empty">{error}</p> : <Loading />)}
+        {files?.length === 0 && <p class="empty">Its node no longer has the output of this task.</p>}
+        {!!files?.length && <Output sandbox={sandbox} live={true} failed={hasErrors} />}
+      </section>
+    </div>
+  );
+}

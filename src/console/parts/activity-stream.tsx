@@ -1,0 +1,107 @@
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isEntry, type Row } from '../model/activity.ts';
+import { formatDate, formatTime } from '../model/format.ts';
+import { splitMatches } from '../model/log-lines.ts';
+import { formatRoute } from '../model/routes.ts';
+
+const hues = new Map<string, number>();
+
+/** Each new app is the golden angle away from the one before, so that few apps have very different colours. */
+export function hueOf(app: string): Record<string, number> {
+  const hue = hues.get(app) ?? (250 + hues.size * 137.5) % 360;
+  hues.set(app, hue);
+  return { '--hue': hue };
+}
+
+interface StreamProps {
+  rows: readonly Row[];
+  /** The word to highlight. */
+  marked: string;
+  empty: string;
+  isPaused: boolean;
+  onPause(): void;
+  onResume(): void;
+}
+
+const pageRows = 200;
+
+/** The last rows, scrolled to the end whenever they change. It asks for a pause as soon as somebody reads or selects. */
+export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResume }: StreamProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const [more, setMore] = useState({ of: rows, count: pageRows, fromEnd: 0 });
+  const { count, fromEnd } = isPaused && more.of === rows ? more : { count: pageRows, fromEnd: 0 };
+  /** Where it was scrolled to last, which tells the reader's scrolling from its own. */
+  const top = useRef(0);
+  const scroll = () => {
+    if (!box.current) return;
+    box.current.scrollTop = box.current.scrollHeight - fromEnd;
+    top.current = box.current.scrollTop;
+  };
+  useLayoutEffect(scroll, [rows, count]);
+  useLayoutEffect(() => (isPaused ? undefined : scroll()), [isPaused]);
+  const showEarlier = () => {
+    const { scrollHeight = 0, scrollTop = 0 } = box.current ?? {};
+    box.current?.focus();
+    setMore({ of: rows, count: count + pageRows, fromEnd: scrollHeight - scrollTop });
+  };
+  const shown = rows.slice(-count);
+  return (
+    <div
+      ref={box}
+      class="stream"
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: without it a keyboard can't scroll the text
+      tabIndex={0}
+      role="region"
+      aria-label="History and output"
+      onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
+        if (scrollTop < top.current && scrollTop + clientHeight < scrollHeight - 4) onPause();
+      }}
+      onWheel={({ deltaY, currentTarget }) => deltaY < 0 && currentTarget.scrollTop > 0 && onPause()}
+      onPointerDown={onPause}
+      onFocusIn={({ target }) => target !== box.current && onPause()}
+      onKeyDown={({ key }) => (key === 'End' ? onResume() : /^(ArrowUp|PageUp|Home)$/.test(key) && onPause())}
+    >
+      {rows.length === 0 && <p class="empty">{empty}</p>}
+      {rows.length > count && (
+        <button type="button" class="button small" onClick={showEarlier}>
+          Show earlier lines
+        </button>
+      )}
+      {shown.map((row, i) => (
+        <Line key={row.key} row={row} before={shown[i - 1]} marked={marked} />
+      ))}
+    </div>
+  );
+}
+
+const dayOf = (at: number) => new Date(at).toDateString();
+
+function Line({ row, before, marked }: { row: Row; before: Row | undefined; marked: string }) {
+  const { kind, at, isUndated, app, text, line, task, agent } = row;
+  const mark = (all: string) =>
+    splitMatches(all, marked).map((part, i) => (i % 2 ? <mark key={i}>{part}</mark> : part));
+  return (
+    <>
+      {dayOf(at) !== dayOf(before?.at ?? Date.now()) && <div class="day">{dayOf(at)}</div>}
+      <div class={`entry ${kind} ${isEntry(row) ? 'event' : ''}`}>
+        <time title={`${isUndated ? 'Written after ' : ''}${formatDate(at)}`}>{isUndated ? '–' : formatTime(at)}</time>
+        <span class="app-color" style={hueOf(app)} title={task ?? app}>
+          {app === '/' ? 'cluster' : app}
+        </span>
+        <span class="text">
+          {isEntry(row) ? (
+            <span class="condition">
+              <span>{mark(text)}</span>
+            </span>
+          ) : (
+            mark(text)
+          )}
+          {line && <code>{mark(line)}</code>}
+          {task && agent && (kind === 'bad' || kind === 'skipped') && (
+            <a href={formatRoute({ page: 'output', agent, task })}>See its output</a>
+          )}
+        </span>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,169 @@
+import type { ServerResponse } from 'node:http';
+import { type ActivityMessage, parseTaskId } from '../../protocols/console-activity.ts';
+import { type Activity, activityRequest } from '../../protocols/marathon/activity.ts';
+import type { Clock } from '../../support/clock.ts';
+import { handled } from '../../support/http-server.ts';
+import { pause } from './events.ts';
+import { commonHeaders } from './rules.ts';
+import { json, type Services } from './services.ts';
+import { mesosEvents } from './sources.ts';
+import { type OutputFile, readRound } from './task-output.ts';
+
+/** What is followed for one page, until it disconnects. */
+interface Feed {
+  services: Services;
+  clock: Clock;
+  signal: AbortSignal;
+  response: ServerResponse;
+  /** By agent. */
+  files: Map<string, Set<OutputFile>>;
+}
+
+/** In the master's operator API. */
+interface Task {
+  task_id: { value: string };
+  framework_id: { value: string };
+  agent_id: { value: string };
+  state: string;
+  statuses?: { timestamp?: number }[];
+}
+
+interface MasterEvent {
+  type: string;
+  task_added?: { task: Task };
+  task_updated?: { state: string; status: Pick<Task, 'task_id'> & { timestamp?: number } };
+}
+
+const pollMs = 500;
+const ended = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE)/;
+/** Of so many apps, the last failed task's output is sent too. */
+const mostFailed = 20;
+
+/** Answers with the history and the output of all apps as server-sent events, and then with what is added. */
+export function streamActivity(services: Services, clock: Clock, response: ServerResponse): typeof handled {
+  const closed = new AbortController();
+  response.once('close', () => closed.abort());
+  response.writeHead(200, { ...commonHeaders, 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
+  response.flushHeaders();
+  const feed: Feed = { services, clock, signal: closed.signal, response, files: new Map() };
+  followHistory(feed);
+  followTasks(feed);
+  return handled;
+}
+
+function send({ response, signal }: Feed, message: ActivityMessage): void {
+  if (!signal.aborted) response.write(`data: ${JSON.stringify(message)}\n\n`);
+}
+
+/** Repeats a step, but not while the page is behind, and reports when it begins or ceases to fail. */
+async function poll(feed: Feed, source: string, step: (onSuccess: () => void) => Promise<void>): Promise<void> {
+  const { clock, signal, response } = feed;
+  let wasReadable = true;
+  const report = (isReadable: boolean) => {
+    if (isReadable !== wasReadable) send(feed, { type: 'source', source, isReadable });
+    wasReadable = isReadable;
+  };
+  const onSuccess = () => report(true);
+  while (!signal.aborted) {
+    if (!response.writableNeedDrain) await step(onSuccess).then(onSuccess, () => report(false));
+    if (!signal.aborted) await pause(clock, pollMs, signal);
+  }
+}
+
+function followHistory(feed: Feed): void {
+  let after: number | undefined;
+  let partial = false;
+  void poll(feed, 'marathon', async () => {
+    if (partial) return;
+    const answer = await feed.services.marathon(activityRequest({ after }), { signal: feed.signal });
+    const { statusCode = 500 } = answer;
+    partial = statusCode >= 400 && statusCode < 500;
+    if (partial) answer.resume();
+    const entries = partial ? [] : (await json<Activity>(answer)).entries;
+    const isAll = after === undefined;
+    if (isAll || partial || entries.length > 0) send(feed, { type: 'history', entries, isAll, partial });
+    after = Math.max(after ?? 0, ...entries.map(({ revision }) => revision));
+  });
+}
+
+/** By the master's events, since polling would miss tasks that end at once. */
+function followTasks(feed: Feed): void {
+  void poll(feed, 'mesos', async (onSuccess) => {
+    const failed = new AbortController();
+    let handling = Promise.resolve();
+    const inOrder = (handle: () => void | Promise<void>) => {
+      handling = handling.then(handle).catch(() => failed.abort());
+    };
+    const onConnected = () => inOrder(() => listTasks(feed).then(onSuccess));
+    const onEvent = (text: string) => inOrder(() => takeEvent(feed, JSON.parse(text)));
+    const abort = () => failed.abort();
+    feed.signal.addEventListener('abort', abort);
+    await mesosEvents(feed.services, feed.clock)
+      .follow({ onConnected, onEvent }, failed.signal)
+      .finally(() => feed.signal.removeEventListener('abort', abort));
+  });
+}
+
+async function takeEvent(feed: Feed, { type, task_added: added, task_updated: updated }: MasterEvent): Promise<void> {
+  // After a change of the leader, agents bring their tasks with them.
+  if (type === 'AGENT_ADDED') await listTasks(feed);
+  if (added) addTask(feed, added.task);
+  if (!updated || !ended.test(updated.state)) return;
+  const { task_id, timestamp } = updated.status;
+  for (const file of allFiles(feed)) if (file.task === task_id.value) file.endedAt ??= timeOf(feed, timestamp);
+}
+
+async function listTasks(feed: Feed): Promise<void> {
+  const answer = await feed.services.mesos('/api/v1', {
+    method: 'POST',
+    headers: { Accept: 'application/json', 'Content-Type': 'application/json' },
+    body: JSON.stringify({ type: 'GET_TASKS' }),
+    signal: feed.signal,
+  });
+  const { get_tasks: known } = await json<{ get_tasks: { tasks?: Task[]; completed_tasks?: Task[] } }>(answer);
+  const { tasks = [], completed_tasks: completed = [] } = known;
+  const live = new Set(tasks.filter(({ state }) => !ended.test(state)).map(({ task_id }) => task_id.value));
+  for (const file of allFiles(feed)) if (!live.has(file.task)) file.endedAt ??= feed.clock.now();
+  const failed = completed.filter(({ state }) => state === 'TASK_FAILED');
+  const lastFailed = new Map(failed.map((task) => [parseTaskId(task.task_id.value)?.app, task]));
+  for (const task of [...tasks, ...[...lastFailed.values()].slice(-mostFailed)]) addTask(feed, task);
+}
+
+function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses = [] }: Task): void {
+  const [task, agent] = [task_id.value, agent_id.value];
+  const place = parseTaskId(task);
+  if (!place) return;
+  const files = feed.files.get(agent) ?? followAgent(feed, agent);
+  const end = ended.test(state) ? { endedAt: timeOf(feed, statuses.at(-1)?.timestamp) } : {};
+  const followed = [...files].filter((file) => file.task === task);
+  for (const file of followed) file.endedAt = end.endedAt;
+  if (followed.length > 0) return;
+  const sandbox = `/frameworks/${framework_id.value}/executors/${place.executor}/runs/latest${place.folder}`;
+  const times = { startedAt: timeOf(feed, statuses[0]?.timestamp), ...end, checkedAt: 0, changedAt: feed.clock.now() };
+  for (const stream of ['stdout', 'stderr'] as const)
+    files.add({ agent, task, stream, path: `${sandbox}/${stream}`, size: 0, ...times });
+}
+
+/** Each agent is polled by itself, so that one that hangs doesn't delay the others. */
+function followAgent(feed: Feed, agent: string): Set<OutputFile> {
+  const { services, signal, clock } = feed;
+  const files = new Set<OutputFile>();
+  feed.files.set(agent, files);
+  void poll(feed, agent, () =>
+    readRound(files, {
+      services,
+      signal,
+      now: () => clock.now(),
+      send: (chunk) => send(feed, { type: 'output', chunk }),
+    }),
+  );
+  return files;
+}
+
+function allFiles({ files }: Feed): OutputFile[] {
+  return [...files.values()].flatMap((each) => [...each]);
+}
+
+function timeOf({ clock }: Feed, seconds: number | undefined): number {
+  return seconds === undefined ? clock.now() : seconds * 1000;
+}

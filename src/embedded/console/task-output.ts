@@ -1,0 +1,84 @@
+import type { OutputChunk } from '../../protocols/console-activity.ts';
+import { maxReadBytes } from '../../protocols/mesos/files.ts';
+import { json, type Services } from './services.ts';
+
+/** A task's stdout or stderr that is being followed. Times are in ms since 1970. */
+export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream'> {
+  path: string;
+  startedAt: number;
+  endedAt?: number | undefined;
+  /** How far it was sent; undefined before the first chunk. */
+  offset?: number;
+  size: number;
+  checkedAt: number;
+  changedAt: number;
+}
+
+interface Round {
+  services: Services;
+  signal: AbortSignal;
+  now(): number;
+  send(chunk: OutputChunk): void;
+}
+
+/** What the files of one agent share in a round. One that has more is skipped ahead to its last lines. */
+const roundBytes = 2 * maxReadBytes;
+const leastBytes = 2048;
+/** Limits the number of very short lines. */
+const bytesPerLine = 128;
+/** The files API can't report new data. Files that were idle this long are polled in turns, so many in a round. */
+const idleMs = 5000;
+const idlePerRound = 16;
+const timeoutMs = 5000;
+
+/** Sends what is new in the files of one agent, and removes those of ended tasks from the set. */
+export async function readRound(files: Set<OutputFile>, round: Round): Promise<void> {
+  const isIdle = (file: OutputFile) => file.endedAt === undefined && round.now() - file.changedAt > idleMs;
+  const all = [...files].sort((a, b) => a.checkedAt - b.checkedAt);
+  const changed: { file: OutputFile; isComplete: boolean }[] = [];
+  for (const file of [...all.filter((each) => !isIdle(each)), ...all.filter(isIdle).slice(0, idlePerRound)]) {
+    const hasEnded = file.endedAt !== undefined;
+    if (hasEnded) files.delete(file);
+    file.checkedAt = round.now();
+    const { offset: size } = (await read(round, file, { offset: '-1' })) ?? {};
+    if (size === undefined) continue;
+    // The task has truncated it.
+    if (size < (file.offset ?? 0)) file.offset = 0;
+    if (size > (file.offset ?? 0)) changed.push({ file, isComplete: hasEnded || size === file.size });
+    if (size !== file.size) file.changedAt = round.now();
+    file.size = size;
+  }
+  const share = Math.min(maxReadBytes, Math.max(leastBytes, Math.floor(roundBytes / changed.length)));
+  for (const { file, isComplete } of changed) await sendNew(round, file, share, isComplete);
+}
+
+/** @param isComplete whether a last line without a newline is sent too */
+async function sendNew(round: Round, file: OutputFile, share: number, isComplete: boolean): Promise<void> {
+  const { agent, task, stream, size, offset: sent = 0 } = file;
+  const from = Math.max(sent, size - share);
+  const range = { offset: String(from), length: String(size - from) };
+  const { offset = from, data = '' } = (await read(round, file, range)) ?? {};
+  // The API replaces invalid UTF-8, which hides the length of the text in bytes.
+  const isExact = !data.includes('\ufffd');
+  const whole = isComplete || !isExact || offset > sent ? data : data.slice(0, data.lastIndexOf('\n') + 1);
+  if (whole === '') return;
+  const lines = whole.split(/(?<=\n)/);
+  // After a skip, the first line lacks its beginning.
+  if (offset > sent && lines.length > 1) lines.shift();
+  const text = lines.slice(-Math.floor(share / bytesPerLine)).join('');
+  const next = offset + (isExact ? Buffer.byteLength(whole) : size - from);
+  const start = text === whole ? offset : Math.max(offset, next - Buffer.byteLength(text));
+  const first = file.offset === undefined ? { since: file.startedAt } : {};
+  file.offset = next;
+  round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });
+}
+
+async function read({ services, signal }: Round, { agent, path }: OutputFile, range: Record<string, string>) {
+  signal.throwIfAborted();
+  const call = { signal: AbortSignal.timeout(timeoutMs) };
+  const answer = await services.agent(agent, `/files/read?${new URLSearchParams({ path, ...range })}`, call);
+  if (answer.statusCode !== 404 && answer.statusCode !== 400) return json<{ offset: number; data: string }>(answer);
+  // The file doesn't exist yet, or no longer.
+  answer.resume();
+  return undefined;
+}

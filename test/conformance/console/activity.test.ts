@@ -1,0 +1,31 @@
+import { afterEach, expect, it } from 'vitest';
+import type { ActivityMessage } from '../../../src/protocols/console-activity.ts';
+import { startBusyCluster, taskIdOf } from './busy-cluster.ts';
+import { cleanUp, listen } from './harness.ts';
+
+afterEach(cleanUp);
+
+it('sends the output of 200 tasks, of which one never pauses, for as long as the page is open', async () => {
+  const { url, agent, stdout, subscribers, runBriefly } = await startBusyCluster();
+  expect(agent.requests).toEqual([]);
+  const page = await listen(url, 'activity');
+  const chunks = () => (page.heard as ActivityMessage[]).flatMap((each) => (each.type === 'output' ? each.chunk : []));
+  const textsOf = (id: string) => chunks().flatMap(({ task, text }) => (task === id ? text : []));
+  const soon = <T>(value: () => T) => expect.poll(value, { timeout: 30_000 });
+  await soon(() => new Set(chunks().map(({ task }) => task)).size).toBe(200);
+  expect(page.heard).toContainEqual({ type: 'history', entries: [], isAll: true, partial: true });
+
+  const last = taskIdOf('quiet', 198);
+  stdout.set(last, 'hello from 198\ngrüße\nno newline');
+  runBriefly(taskIdOf('brief'), 'last words');
+  await soon(() => textsOf(last)).toEqual(['hello from 198\n', 'grüße\n', 'no newline']);
+  stdout.set(last, 'truncated\n');
+  await soon(() => textsOf(last).at(-1)).toBe('truncated\n');
+  expect(textsOf(taskIdOf('brief'))).toEqual(['last words']);
+  expect(Math.max(...textsOf(taskIdOf('noisy')).map((text) => text.length))).toBeLessThanOrEqual(1024);
+
+  await agent.close();
+  await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
+  page.close();
+  await soon(() => subscribers.size).toBe(0);
+}, 120_000);
