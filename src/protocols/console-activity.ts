@@ -9,7 +9,7 @@ export interface OutputChunk {
   offset: number;
   next: number;
   text: string;
-  /** Set on a file's first chunk, which may be as old as this start of the task, and may have been sent before. */
+  /** Set on a file's first chunk, which may be as old as this, and may have been sent before. */
   since?: number;
   /** When it was read, or when the task ended. Times are in ms since 1970. */
   at: number;

@@ -450,7 +450,7 @@ describe.skipIf(
       await stream.getByText('I am lunch_calm').waitFor();
       const cmd = `echo starting; printf '\\033[31m<b>no</b> database\\n' >&2; exit 3`;
       await deploy({ ...sleeper, id: '/lunch/crash', cmd, backoffSeconds: 300 });
-      await stream.getByText('exited with 3').waitFor();
+      await stream.getByText('exited with 3', { exact: true }).waitFor();
       await stream.locator('.stderr').getByText('<b>no</b> database', { exact: true }).first().waitFor();
       expect(requests.filter((path) => path.includes('activity'))).toEqual(['/api/activity']);
       const colorOf = (app: string) =>

@@ -4,7 +4,7 @@ import { partialNotice } from '../../apps/activity/partial.ts';
 import { restartsOf } from '../../apps/activity/restarts.ts';
 import { activity, activityRows, followActivity, unreadable } from '../data/activity.ts';
 import { query, setQuery } from '../data/router.ts';
-import { apps, findPlace, pods, workloads } from '../data/store.ts';
+import { apps, findPlace, loaded, pods, workloads } from '../data/store.ts';
 import { filterOf, type Row } from '../model/activity.ts';
 import { plural } from '../model/format.ts';
 import { ActivityStream, hueOf } from '../parts/activity-stream.tsx';
@@ -41,6 +41,7 @@ function AppChoices({ chosen }: { chosen: readonly string[] }) {
     setQuery({ app: (chosen.includes(id) ? chosen.filter((each) => each !== id) : [...chosen, id]).join() });
   return (
     <fieldset class="panel activity-apps" aria-label="Filter by app">
+      {loaded.value && workloads.value.length === 0 && <p class="empty">There are no apps.</p>}
       {workloads.value
         .toSorted((a, b) => (a.id < b.id ? -1 : 1))
         .map(({ id, condition, running, healthy, instances }) => {

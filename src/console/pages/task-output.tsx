@@ -1,8 +1,9 @@
 import { parseTaskId } from '../../protocols/console-activity.ts';
 import { RequestError } from '../data/requests.ts';
 import { browse, sandboxOf } from '../data/sandbox.ts';
-import { frameworkId } from '../data/store.ts';
+import { apps, frameworkId, pods } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
+import { tasksOfApp, tasksOfPod } from '../model/tasks.ts';
 import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { Output } from '../task/output.tsx';
@@ -23,6 +24,9 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
     [sandbox.path],
   );
   if (frameworkId.value === undefined) return <LoadingFromMarathon what="the output" />;
+  const [info, pod] = [apps.value.get(app), pods.value.get(app)];
+  const present = info ? tasksOfApp(info, []) : pod ? tasksOfPod(pod) : [];
+  const isLive = present.some(({ id, live }) => id === task && live);
   const hasErrors = files?.some(({ path, size }) => path.endsWith('/stderr') && size > 0) ?? false;
   return (
     <div class="page activity-task">
@@ -35,7 +39,7 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
       <section class="panel filling" aria-label="Output">
         {!files && (error ? <p class="empty">{error}</p> : <Loading />)}
         {files?.length === 0 && <p class="empty">Its node no longer has the output of this task.</p>}
-        {!!files?.length && <Output sandbox={sandbox} live={true} failed={hasErrors} />}
+        {!!files?.length && <Output sandbox={sandbox} live={isLive} failed={hasErrors} />}
       </section>
     </div>
   );

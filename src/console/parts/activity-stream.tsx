@@ -90,7 +90,7 @@ function Line({ row, before, marked }: { row: Row; before: Row | undefined; mark
         </span>
         <span class="text">
           {isEntry(row) ? (
-            <span class="condition">
+            <span class={`condition ${kind}`}>
               <span>{mark(text)}</span>
             </span>
           ) : (

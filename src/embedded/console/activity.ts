@@ -139,7 +139,7 @@ function addTask(feed: Feed, { task_id, framework_id, agent_id, state, statuses 
   for (const file of followed) file.endedAt = end.endedAt;
   if (followed.length > 0) return;
   const sandbox = `/frameworks/${framework_id.value}/executors/${place.executor}/runs/latest${place.folder}`;
-  const times = { startedAt: timeOf(feed, statuses[0]?.timestamp), ...end, checkedAt: 0, changedAt: feed.clock.now() };
+  const times = { emptyAt: timeOf(feed, statuses[0]?.timestamp), ...end, checkedAt: 0, changedAt: feed.clock.now() };
   for (const stream of ['stdout', 'stderr'] as const)
     files.add({ agent, task, stream, path: `${sandbox}/${stream}`, size: 0, ...times });
 }

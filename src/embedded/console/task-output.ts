@@ -5,7 +5,8 @@ import { json, type Services } from './services.ts';
 /** A task's stdout or stderr that is being followed. Times are in ms since 1970. */
 export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream'> {
   path: string;
-  startedAt: number;
+  /** When it was last known to be empty. */
+  emptyAt: number;
   endedAt?: number | undefined;
   /** How far it was sent; undefined before the first chunk. */
   offset?: number;
@@ -41,9 +42,10 @@ export async function readRound(files: Set<OutputFile>, round: Round): Promise<v
     if (hasEnded) files.delete(file);
     file.checkedAt = round.now();
     const { offset: size } = (await read(round, file, { offset: '-1' })) ?? {};
+    if (!size) file.emptyAt = file.checkedAt;
     if (size === undefined) continue;
-    // The task has truncated it.
-    if (size < (file.offset ?? 0)) file.offset = 0;
+    // The task may have truncated it.
+    if (size === 0 || size < (file.offset ?? 0)) file.offset = 0;
     if (size > (file.offset ?? 0)) changed.push({ file, isComplete: hasEnded || size === file.size });
     if (size !== file.size) file.changedAt = round.now();
     file.size = size;
@@ -68,7 +70,7 @@ async function sendNew(round: Round, file: OutputFile, share: number, isComplete
   const text = lines.slice(-Math.floor(share / bytesPerLine)).join('');
   const next = offset + (isExact ? Buffer.byteLength(whole) : size - from);
   const start = text === whole ? offset : Math.max(offset, next - Buffer.byteLength(text));
-  const first = file.offset === undefined ? { since: file.startedAt } : {};
+  const first = file.offset === undefined ? { since: file.emptyAt } : {};
   file.offset = next;
   round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });
 }

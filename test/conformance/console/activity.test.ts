@@ -17,11 +17,17 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
 
   const last = taskIdOf('quiet', 198);
   stdout.set(last, 'hello from 198\ngrüße\nno newline');
+  stdout.set(taskIdOf('late'), 'at last\n');
   runBriefly(taskIdOf('brief'), 'last words');
   await soon(() => textsOf(last)).toEqual(['hello from 198\n', 'grüße\n', 'no newline']);
   stdout.set(last, 'truncated\n');
   await soon(() => textsOf(last).at(-1)).toBe('truncated\n');
   expect(textsOf(taskIdOf('brief'))).toEqual(['last words']);
+  await soon(() => textsOf(taskIdOf('late'))).toEqual(['at last\n']);
+  expect(
+    chunks().find(({ text }) => text === 'at last\n'),
+    'it is known to be new',
+  ).not.toHaveProperty('since');
   expect(Math.max(...textsOf(taskIdOf('noisy')).map((text) => text.length))).toBeLessThanOrEqual(1024);
 
   await agent.close();

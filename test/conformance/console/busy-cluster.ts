@@ -6,11 +6,12 @@ import { startConsole, startMarathon, startService } from './harness.ts';
 export const taskIdOf = (app: string, number = 0) =>
   `${app}.instance-${String(number).padStart(8, '0')}-0000-0000-0000-000000000000._app.1`;
 
-/** A console of an upstream Marathon with 200 tasks: 199 of `/quiet`, and one of `/noisy` that writes without pause. */
+/** A console of an upstream Marathon with 199 tasks of `/quiet`, a silent one, and one that writes without pause. */
 export async function startBusyCluster() {
   const quiet = Array.from({ length: 199 }, (_, i) => taskIdOf('quiet', i));
   const noisy = taskIdOf('noisy');
   const stdout = new Map(quiet.map((id, i) => [id, `hello from ${i}\n`]));
+  stdout.set(taskIdOf('late'), '');
   let noise = 0;
   const agent = await startService(({ query }) => {
     const [, id = '', stream] = /executors\/(.*)\/runs\/latest\/(.*)/.exec(query.get('path') ?? '') ?? [];
@@ -32,13 +33,14 @@ export async function startBusyCluster() {
     framework_id: { value: 'f' },
     agent_id: { value: 'a' },
     state: 'TASK_RUNNING',
+    statuses: [{ timestamp: 1 }],
   });
   const subscribers = new Set<ServerResponse>();
   const master = await startService(async ({ path, body, headers }, response) => {
     if (path === '/master/redirect') return { status: 307, headers: { Location: `//${headers.host}` } };
     if (path === '/slaves') return { status: 200, body: { slaves: [{ id: 'a', pid: `slave(1)@${agent.address}` }] } };
     if (!(await body()).includes('SUBSCRIBE'))
-      return { status: 200, body: { get_tasks: { tasks: [noisy, ...quiet].map(taskOf) } } };
+      return { status: 200, body: { get_tasks: { tasks: [noisy, ...stdout.keys()].map(taskOf) } } };
     response.write(encodeRecord(JSON.stringify({ type: 'SUBSCRIBED' })));
     subscribers.add(response);
     response.once('close', () => subscribers.delete(response));
