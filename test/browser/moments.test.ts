@@ -460,7 +460,6 @@ describe.skipIf(
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
         expect(await barriers(page)).toEqual([]);
-        await keepPicture(page, `TMP ${colorScheme}`);
       }
 
       await page.getByRole('button', { name: 'Show all' }).press('Enter');
@@ -470,7 +469,6 @@ describe.skipIf(
       await page.setViewportSize({ width: 360, height: 700 });
       await page.reload();
       await stream.locator('.stderr mark').first().waitFor();
-      await keepPicture(page, 'TMP phone');
       expect(await stream.textContent()).not.toMatch(/calm|starting/);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
 
@@ -509,7 +507,6 @@ describe.skipIf(
       await page.keyboard.press('Enter');
       await stream.locator('.entry').nth(399).waitFor();
       expect((await first!.boundingBox())!.y).toBeCloseTo(place!.y, -1);
-      await keepPicture(page, 'TMP busy');
 
       await page.keyboard.press('End');
       await page.getByRole('searchbox').fill('-noisy');

@@ -13,8 +13,9 @@ export function Loading({ what = '' }: { what?: string }) {
 export function LoadingFromMarathon({ what }: { what: string }) {
   if (!isMarathonUnavailable.value) return <Loading what={what} />;
   return (
-    <p class="empty" role="status">
-      The console can’t show {what} until Marathon is available.
-    </p>
+    <div class="empty" role="status">
+      <h1>Waiting for Marathon</h1>
+      <p>The console can’t show {what} until Marathon is available.</p>
+    </div>
   );
 }
