@@ -97,8 +97,7 @@ function inPhase(record: PlannedRecord, phase: PlannedRecord['phase'], { part }:
   return part === undefined ? { ...record, phase } : record;
 }
 
-export const faults = ['kill', 'pause', 'resume', 'partition', 'heal'] as const;
-export type Fault = (typeof faults)[number];
+export type Fault = 'kill' | 'pause' | 'resume' | 'partition' | 'heal';
 
 /** Makes a node fail on purpose, or ends the failure. */
 export function nodeFault(

@@ -87,8 +87,7 @@ export interface ProgramRequest {
 }
 
 /** `missing`: pull images that the engine doesn't have; `always`: pull all; `never`: missing ones are an error. */
-export const pullPolicies = ['missing', 'always', 'never'] as const;
-export type PullPolicy = (typeof pullPolicies)[number];
+export type PullPolicy = 'missing' | 'always' | 'never';
 
 export interface ImageRequest {
   images: readonly NeededImage[];

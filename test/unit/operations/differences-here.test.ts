@@ -30,6 +30,8 @@ it("names apps whose source the Docker engine doesn't have", async () => {
     return differencesHere({ plan: { runtime: 'docker' } as ClusterPlan, runtime }, [definitions]);
   };
   expect(await told(true)).toEqual([]);
-  expect(await told(false)).toEqual([expect.stringMatching(/^\/shop won't find your files: .* can't see .*\/operations,/)]);
+  expect(await told(false)).toEqual([
+    expect.stringMatching(/^\/shop won't find your files: .* can't see .*\/operations,/),
+  ]);
   expect(asked).toEqual([sources, sources]);
 });
