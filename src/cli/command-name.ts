@@ -1,5 +1,5 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
-import { shellWord } from '../support/shell-word.ts';
+import { shellLine, shellWord } from '../support/shell-word.ts';
 
 export interface Invocation {
   /** The file that was started, from `process.argv[1]`. */
@@ -32,16 +32,27 @@ type Tag = (literals: readonly string[], ...values: unknown[]) => string;
  * they can be copied. The values between those parts stay as they are.
  * @param commands names of the commands
  * @param cluster added with -c, unless the line names one itself
+ * @param target added with --target to those commands, which would otherwise act on another place
  */
-export function commandLinesWith(program: string, commands: readonly string[], cluster?: string): Tag {
-  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster(?= (?:\\[|--help|(?:${commands.join('|')})\\b))`, 'g');
+export function commandLinesWith(
+  program: string,
+  commands: readonly string[],
+  cluster?: string,
+  target?: { name: string; commands: readonly string[] },
+): Tag {
+  const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|(?:${commands.join('|')})(?![\\w-]))`, 'g');
   const namesCluster = /^[^`\n]* -c /;
+  const namesPlace = /^[^`\n]* (-c|--target) /;
   return (literals, ...values) => {
     const text = joined(literals, ...values);
     const withoutValues = joined(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
-    return text.replace(pattern, (name, at: number) => {
-      if (!withoutValues.startsWith(name, at)) return name;
-      return cluster === undefined || namesCluster.test(text.slice(at)) ? program : `${program} -c ${cluster}`;
+    return text.replace(pattern, (found, command: string, at: number) => {
+      if (!withoutValues.startsWith('devcluster', at)) return found;
+      const line = text.slice(at);
+      const before = cluster === undefined || namesCluster.test(line) ? '' : ` -c ${cluster}`;
+      const after =
+        target?.commands.includes(command) && !namesPlace.test(line) ? ` --target ${shellLine([target.name])}` : '';
+      return `${program}${before} ${command}${after}`;
     });
   };
 }

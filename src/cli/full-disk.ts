@@ -51,6 +51,7 @@ const consequences = [
   'DEPLOYMENT_FAILED',
   'DEPLOYMENT_TIMEOUT',
   'ROLLED_BACK',
+  'TRASH_FAILED',
   'WAIT_TIMEOUT',
   'JOB_NOT_PLACED',
   'JOB_NOT_RUN',

@@ -4,7 +4,7 @@ import { commands } from './commands.ts';
 import { formatError, reportOf } from './errors.ts';
 import { loadCommand } from './load-command.ts';
 import { parseArguments } from './parse.ts';
-import type { CommandContext, GlobalOptions, Output } from './spec.ts';
+import type { CommandContext, CommandSpec, GlobalOptions, Output } from './spec.ts';
 import { createOutput, jsonText } from './terminal/output.ts';
 import { type CliProgress, canBeDrawnOn, createPlainProgress } from './terminal/progress.ts';
 import { ownSignals } from './terminal/signals.ts';
@@ -37,7 +37,7 @@ export async function main(argv: readonly string[]): Promise<never> {
     const { globals, command } = request;
     ({ json, verbose } = globals);
     // Without -c, the next command would apply to another cluster.
-    withCluster = commandLinesWith(program, names, globals.cluster);
+    withCluster = commandLinesWith(program, names, globals.cluster, targetOf(request.options));
     useCommandLines(withCluster);
     // Steps are redrawn until they end. A command that watches doesn't end, so it prints lines.
     const draws = request.options.watch !== true && canBeDrawnOn(process);
@@ -91,6 +91,14 @@ export async function main(argv: readonly string[]): Promise<never> {
   }
   await Promise.all([write(process.stdout, ''), write(process.stderr, '')]);
   process.exit(exitCode);
+}
+
+/** The value of --target, and the commands that have this option. A URL with a password is refused, and never repeated. */
+function targetOf({ target }: Record<string, unknown>) {
+  if (typeof target !== 'string' || target.includes('@')) return undefined;
+  const specs: readonly CommandSpec[] = commands;
+  const having = specs.filter(({ options }) => options?.some(({ flags }) => flags.startsWith('--target ')));
+  return { name: target, commands: having.map(({ name }) => name) };
 }
 
 function createStdout(globals: GlobalOptions): Output {

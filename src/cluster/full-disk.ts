@@ -47,7 +47,7 @@ export function describeFullDisk({ path, lacks }: FullDisk): string {
 /** Users who look for space in the cluster's own folder would delete its apps and volumes. */
 export function fullDiskHint({ path, lacks, trashBytes }: FullDisk): string {
   const trash = trashBytes
-    ? ` The trash has ${sizeText(trashBytes)} of removed apps' data, which \`devcluster trash empty\` deletes for good.`
+    ? ` The trash has ${sizeText(trashBytes)} of removed apps' data: \`devcluster trash\` lists it, and \`devcluster trash empty APP\` deletes an app's for good.`
     : '';
   const action =
     lacks === 'space' ? 'Free some space on that disk' : 'Remove unneeded files from that disk (`df -i` shows inodes)';

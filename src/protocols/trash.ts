@@ -48,7 +48,7 @@ export interface RestoreMark {
 
 export interface TrashContent {
   entries: TrashEntry[];
-  /** The persistence ids of the agent's volumes that would go to the trash. */
+  /** The persistence ids of the agent's volumes that would go to the trash, or couldn't be moved there yet. */
   volumes: string[];
 }
 

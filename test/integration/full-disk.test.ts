@@ -17,9 +17,9 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
       async (answer) => ((await answer.json()) as { app?: { tasksRunning: number; tasks: { id: string }[] } }).app,
       () => undefined,
     );
-  const definition = (id: string) => {
+  const definition = (id: string, more = {}) => {
     const file = join(place.folder, `${id}.json`);
-    writeFileSync(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.01, mem: 8, backoffSeconds: 0 }));
+    writeFileSync(file, JSON.stringify({ id, cmd: 'sleep 1000', cpus: 0.01, mem: 8, backoffSeconds: 0, ...more }));
     return file;
   };
   const slowly = { interval: 500, timeout: 90_000 };
@@ -87,6 +87,23 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     await expect.poll(async () => (await status()).state, slowly).toBe('degraded');
     await expectRecovery();
     await expect.poll(() => appOf('new'), slowly).toMatchObject({ tasksRunning: 1, env: { A: '1' } });
+  });
+
+  it('a restore that fails names the size of the trash, and can be finished later', async () => {
+    const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 1 } }] };
+    const cmd = '[ -f data/id ] || echo $MESOS_TASK_ID > data/id; exec sleep 1000';
+    await place.json('deploy', definition('db', { id: '/data/db', role: 'data', cmd, container }));
+    const read = async () => (await place.run('exec', '/data/db', '--', 'cat', 'data/id')).stdout;
+    const id = await read();
+    expect(id).toContain('data_db');
+    await place.json('remove', '/data/db');
+    await place.json('trash');
+    disk.fill('inodes');
+    const { stderr } = await place.run('trash', 'restore', '/data/db');
+    expect(stderr).toMatch(/The disk is full.*The trash has \d+ \w+ .*trash empty APP`/s);
+    disk.free();
+    await place.json('trash', 'restore', '/data/db');
+    expect(await read()).toBe(id);
   });
 
   it('removes a cluster when there is no inode left for its lock', async () => {

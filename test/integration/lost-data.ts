@@ -126,7 +126,7 @@ export function testLostData(setting: Setting): void {
     expect(again.stderr).toContain('/gr/db starts empty');
     await sql("create table notes as select 'newer'");
     await restores(again);
-    expect((await run('trash', 'restore', '/gr/db')).stderr).toContain('is what its last restore replaced');
+    expect((await run('trash', 'restore', '/gr/db')).stderr).toContain('has been restored since its last removal');
     const { removals } = await setting.place().json<{ removals: { id: string }[] }>('trash');
     await setting.place().json('trash', 'restore', '/gr/db', '--id', removals[0]!.id);
     expect((await sql('select * from notes')).stdout).toBe('newer\n');

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import type { ClientRequest } from 'node:http';
@@ -104,7 +105,10 @@ describe('other data', () => {
     await place.json('remove', '/pods/pair');
     await write('pod.json', pod('node-2'));
     await place.json('deploy', 'pod.json');
-    let changes = 1;
+    expect((await place.run('trash', 'empty', '')).code).toBe(2);
+    let changes = 4;
+    await restoreUntil(changes);
+    expect((await place.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
     expect(await wordsOn(1)).toEqual(words);
@@ -140,10 +144,33 @@ describe('other data', () => {
     expect((await place.run('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
+  test('an app that runs from its folder is restored with the label of the files that are there now', async () => {
+    const git = (...args: string[]) =>
+      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], { cwd: join(place.folder, 'site') });
+    const commit = async (version: number) => {
+      await write('site/version.json', { version });
+      git('add', '.');
+      git('commit', '-qm', 'next');
+    };
+    await mkdir(join(place.folder, 'site'));
+    const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }] };
+    const cmd = 'ls {{folder}} > data/files; exec sleep 100000';
+    await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, cmd, container });
+    git('init', '-q');
+    await commit(1);
+    await place.json('deploy', 'site/marathon.json');
+    await place.json('remove', '/site/app');
+    await commit(2);
+    expect((await place.run('trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
+    const { labels } = await (await open(new AbortController().signal)).destination.marathon.app('/site/app');
+    expect(Object.values(labels ?? {}).join()).toContain(git('rev-parse', 'HEAD').toString().slice(0, 7));
+  });
+
   test('`trash empty` deletes it all, also on a node that is down', async () => {
     await place.json('remove', '/pods');
     await place.json('trash');
     await place.json('node', 'kill', 'node-2');
+    expect((await place.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
     expect((await place.run('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
     for (const { site } of nodes) expect(await readdir(join(site.dataDir, 'mesos-agent/trash'))).toEqual([]);

@@ -68,8 +68,18 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
  * that repeating the command doesn't replace the data again.
  */
 export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
-  const own = removals.filter((removal) => removal.app === app && hasData(removal));
+  const own = removals.filter((each) => each.app === app && (hasData(each) || each.reason === 'replaced'));
   return own.find(({ isUnfinished }) => isUnfinished) ?? (own[0]?.reason === 'removed' ? own[0] : undefined);
+}
+
+/**
+ * The time of the removal that holds what a restore replaces. It stays the same while some of the data is in its volumes.
+ * Otherwise it is after the app's other removals, whose times are by a clock that a test may have advanced.
+ */
+export function replacementTime({ app, entries }: Removal, removals: readonly Removal[], now: number): number {
+  const begun = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
+  const others = removals.filter((each) => each.app === app).map(({ removedAt }) => removedAt + 1);
+  return begun?.startedAt ?? Math.max(now, ...others);
 }
 
 /** An instance of the app that is being restored: its volumes' persistence ids, and their node. */

@@ -1,9 +1,14 @@
 import { restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
 import { type ClusterDestination, clusterApps, withTimeout } from '../../operations/destination.ts';
-import { type ClusterTrash, emptyTrash, readTrash, unreachableNodes } from '../../operations/trash/content.ts';
+import {
+  type ClusterTrash,
+  deleteRemovals,
+  readTrash,
+  removalsIn,
+  unreachableNodes,
+} from '../../operations/trash/content.ts';
 import { restoreApp } from '../../operations/trash/restore.ts';
-import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sizeText } from '../../support/size-text.ts';
 import type { Context } from '../commands.ts';
@@ -15,6 +20,9 @@ import { formatTable } from '../terminal/table.ts';
 export async function run(context: Context<'trash'>): Promise<void> {
   const { action = 'list', app } = context.arguments;
   const group = appId(app ?? '/');
+  // As from a variable that isn't set; it must not mean all apps.
+  if (app === '')
+    throw new DevclusterError('usage', 'USAGE', "'' is not an app", { hint: '`devcluster trash` lists them.' });
   if (action === 'restore' && group === '/')
     throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', { hint: '`devcluster trash` lists them.' });
   const destination = withTimeout(clusterApps(context, await openCluster(context)), context.options.timeout);
@@ -22,6 +30,7 @@ export async function run(context: Context<'trash'>): Promise<void> {
   const { marathon, cluster } = destination;
   const trash = await readTrash({ plan: cluster.plan, marathon }, group, context.signal);
   warnOfNodes(context, trash);
+  if (!trash.isSettled) context.progress.warn("some data of removed apps hasn't reached the trash yet");
   return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group);
 }
 
@@ -44,7 +53,7 @@ function documentOf({ id, app, reason, removedAt, bytes, entries, missing, isUnf
 }
 
 function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, trash: ClusterTrash, group: string): void {
-  const removals = trash.removals.filter((each) => hasData(each) && isWithin(each.app, group)).map(documentOf);
+  const removals = removalsIn(trash, group).filter(hasData).map(documentOf);
   const states = { restoring: 'its restore is unfinished', incomplete: 'some volumes are missing', complete: '' };
   const rows = removals.map(({ id, app, reason, removedAt, bytes, nodes, state }) => [
     id,
@@ -67,7 +76,14 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
 
 async function empty(context: Context<'trash'>, trash: ClusterTrash, group: string): Promise<void> {
   const { id } = context.options;
-  const deleted = (await emptyTrash(trash, { group, id }, context.signal)).filter(hasData).map(documentOf);
+  const all = removalsIn(trash, group);
+  const doomed = all.filter((each) => (id === undefined ? !each.isUnfinished : each.id === id));
+  await deleteRemovals(trash, doomed, context.signal);
+  for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : [])
+    context.progress.warn(
+      `The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
+    );
+  const deleted = doomed.filter(hasData).map(documentOf);
   const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
   const size = sizeText(deleted.reduce((sum, { bytes }) => sum + bytes, 0));
   const text = deleted.length > 0 ? `Deleted from the trash: ${apps} (${size}).` : 'Nothing was deleted.';
@@ -79,11 +95,21 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
   const choose = (trash: ClusterTrash) => {
     warnOfNodes(context, trash);
     const own = trash.removals.filter((each) => each.app === app && hasData(each));
-    const removal = id === undefined ? defaultRemoval(own, app) : own.find((each) => each.id === id);
+    const removal = id === undefined ? defaultRemoval(trash.removals, app) : own.find((each) => each.id === id);
     if (removal) return removal;
+    const unasked = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
+    if (own.length === 0 && unasked.length > 0)
+      throw new DevclusterError(
+        'notFound',
+        'NOT_IN_TRASH',
+        `No data of ${app} was found, but not all nodes could be asked`,
+        {
+          hint: 'Run `devcluster up`, then this command again.',
+        },
+      );
     const message =
       id === undefined && own.length > 0
-        ? `The newest data of ${app} in the trash is what its last restore replaced`
+        ? `${app} has been restored since its last removal`
         : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
     const hint = `\`devcluster trash\` lists what it has${own.length > 0 ? '; choose with --id' : ''}.`;
     throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint });

@@ -42,9 +42,9 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
   const journal = openJournal(journalPath(flags.workDir), log, flags.maxCompletedExecutors);
   scope.defer(() => journal.close());
   refuseIncompatible(flags, journal.records.agent, resources);
-  const { resources: changed } = journal.records;
+  const { resources: changed, destroyed } = journal.records;
   if (changed && flags.reconfigurationPolicy === 'additive')
-    journal.record({ k: 'resources', resources: totalWith(changed, resources) });
+    journal.record({ k: 'resources', resources: totalWith(changed, resources), destroyed });
   const base: Base = { context: { ...given, appClock }, flags, scope, journal, resources };
   const tools = createTools(base);
   const openPorts = openTaskPorts && coalesce(() => openTaskPorts(takenPorts(journal.records)));
@@ -61,7 +61,7 @@ export async function createAgent(given: ServiceContext, flags: AgentFlags, scop
     }),
     docker: await loadDocker(base, tools),
     gc: createGc(base),
-    trash: openTrash({ workDir: flags.workDir, budgets: flags.budgets, clock, log }),
+    trash: openTrash({ workDir: flags.workDir, budgets: flags.budgets, clock, log }, destroyed),
     outputBudget: createOutputBudget({ bytes: flags.budgets.output * megabyte, clock, log }),
     openPorts,
     runs: new Map(),

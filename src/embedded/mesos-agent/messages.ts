@@ -79,7 +79,11 @@ function checkpointResources(
       deleteVolume(workDir, volume).catch((error: unknown) =>
         context.log.error('deleting a destroyed volume failed', { error: messageOf(error) }),
       );
-  journal.record({ k: 'resources', resources });
+  journal.record({
+    k: 'resources',
+    resources,
+    ...(trash.pending.size > 0 && { destroyed: [...trash.pending.values()] }),
+  });
 }
 
 function kill(agent: Agent, { framework_id, task_id, kill_policy }: MasterMessage & { type: 'KILL' }): void {

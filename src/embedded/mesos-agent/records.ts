@@ -10,6 +10,7 @@ import {
   type TaskState,
   type TaskStatus,
 } from '../../protocols/mesos/types.ts';
+import type { RemovalNote } from '../../protocols/trash.ts';
 
 /**
  * The agent's state. It changes only by entries, so the journal of entries is the checkpoint. Nothing here uses files,
@@ -22,8 +23,15 @@ export interface AgentRecords {
   boot: string | undefined;
   /** The total resources, once the master has changed them by reservations or volumes. */
   resources: Resource[] | undefined;
+  /** Volumes that couldn't be moved to the trash when `resources` were stored. */
+  destroyed?: DestroyedVolume[] | undefined;
   frameworks: Map<string, AgentFramework>;
   completedFrameworks: AgentFramework[];
+}
+
+export interface DestroyedVolume {
+  volume: Resource;
+  note: Pick<RemovalNote, 'removedAt'> & Partial<RemovalNote>;
 }
 
 export interface AgentFramework {
@@ -80,7 +88,7 @@ export interface Kill {
 export type Entry =
   | { k: 'agent'; info: AgentInfo & { id: { value: string } } }
   | { k: 'boot'; id: string }
-  | { k: 'resources'; resources: Resource[] }
+  | { k: 'resources'; resources: Resource[]; destroyed?: DestroyedVolume[] | undefined }
   | { k: 'framework'; id: string; info: FrameworkInfo }
   | { k: 'framework-end'; id: string }
   | {
@@ -132,8 +140,9 @@ const changes: {
   boot(records, { id }) {
     records.boot = id;
   },
-  resources(records, { resources }) {
+  resources(records, { resources, destroyed }) {
     records.resources = resources;
+    records.destroyed = destroyed;
   },
   framework(records, { id, info }) {
     const known = records.frameworks.get(id) ?? takeBack(records, id);
@@ -247,7 +256,7 @@ export function entriesOf(records: AgentRecords): Entry[] {
   const entries: Entry[] = [];
   if (records.agent) entries.push({ k: 'agent', info: records.agent });
   if (records.boot) entries.push({ k: 'boot', id: records.boot });
-  if (records.resources) entries.push({ k: 'resources', resources: records.resources });
+  if (records.resources) entries.push({ k: 'resources', resources: records.resources, destroyed: records.destroyed });
   const addFramework = (framework: AgentFramework) => {
     entries.push({ k: 'framework', id: framework.id, info: framework.info });
     for (const executor of [...framework.completedExecutors, ...framework.executors.values()]) addExecutor(executor);

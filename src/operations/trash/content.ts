@@ -60,14 +60,15 @@ export function unreachableNodes({ nodes }: Pick<ClusterTrash, 'nodes'>): string
   return nodes.filter(({ state }) => state === 'unreachable').map(({ node }) => node);
 }
 
-/** Deletes the removals of the apps within a group, or only the one with that id. @returns them */
-export async function emptyTrash(
+export function removalsIn({ removals }: ClusterTrash, group: string): Removal[] {
+  return removals.filter(({ app }) => isWithin(app, group));
+}
+
+export async function deleteRemovals(
   trash: ClusterTrash,
-  { group, id }: { group: string; id?: string | undefined },
+  doomed: readonly Removal[],
   signal: AbortSignal,
-): Promise<Removal[]> {
-  const doomed = trash.removals.filter((each) => isWithin(each.app, group) && (id === undefined || each.id === id));
+): Promise<void> {
   for (const entry of doomed.flatMap(({ entries }) => entries))
     await removeEntry(trashOn(trash, entry.node), entry.id, signal);
-  return doomed;
 }

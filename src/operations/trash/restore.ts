@@ -4,9 +4,11 @@
  */
 import { definitionOf } from '../../apps/definitions/answers.ts';
 import { isPod } from '../../apps/definitions/definition.ts';
+import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import { findSourceFolder } from '../../apps/source/folder.ts';
 import { restoreCommand } from '../../apps/trash/loss.ts';
-import { assignVolumes, type Holder, type Located, type Removal } from '../../apps/trash/removals.ts';
+import { assignVolumes, type Holder, type Located, type Removal, replacementTime } from '../../apps/trash/removals.ts';
 import { declaredVolumes, parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { AppInput } from '../../clients/marathon.ts';
 import { changeUnansweredWithin } from '../../clients/timeout.ts';
@@ -82,7 +84,7 @@ export function restoreApp(
     try {
       await Promise.all(ready.map((node) => setPaused(node, true, signal)));
       await moveData(restore, mark).catch((error: unknown) => {
-        throw withHint(error, unfinished);
+        throw withOutcome(error, unfinished);
       });
       return await startAgain(restore, mark);
     } finally {
@@ -112,7 +114,8 @@ async function prepare(restore: Restore): Promise<RestoreMark> {
   const earlier = entries.find((entry) => entry.restore)?.restore;
   // Marathon chooses which stopped instances it starts, so all of them have to run.
   const counts = [instancesIn(removal), earlier?.instances, current?.instances, holders.length];
-  return { startedAt: earlier?.startedAt ?? Date.now(), instances: Math.max(...counts.map((count) => count ?? 0)) };
+  const startedAt = replacementTime(removal, trash.removals, Date.now());
+  return { startedAt, instances: Math.max(...counts.map((count) => count ?? 0)) };
 }
 
 async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
@@ -150,17 +153,13 @@ async function bringTo({ context: { signal }, trash }: Restore, copies: readonly
 async function awaitVolumes(restore: Restore): Promise<{ current: Current; holders: Holder[] }> {
   const { context, destination, options, trash, removal } = restore;
   const { signal } = context;
-  const { marathon, own, cluster } = destination;
+  const { own, cluster } = destination;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
   const wanted = instancesIn(removal);
   const before = await readCurrent(restore);
   if (!before || holdersOf(removal.app, trash.nodes, before).length < wanted) {
-    const create: Change = (force) => {
-      const definition = withInstances(storedDefinition(removal), wanted);
-      return isPod(definition) ? marathon.putPod(definition, force) : marathon.putApp(definition, force);
-    };
-    const change = before ? scaling(restore, before, Math.max(wanted, before.instances)) : create;
+    const change = before ? scaling(restore, before, Math.max(wanted, before.instances)) : await creation(restore);
     const submitted = submitChange(change, own.isAbandoned, options.force === true);
     await byDeadline(submitted, deadline + graceMs, () => changeUnansweredWithin(timeoutMs));
   }
@@ -191,9 +190,9 @@ async function startAgain(restore: Restore, { instances }: RestoreMark): Promise
   const start = { title: `start ${app}`, apps: [app], change };
   await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
     if (!(error instanceof DevclusterError) || error.kind !== 'deployment')
-      throw withHint(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
+      throw withOutcome(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
     await finish();
-    throw withHint(error, 'Its data is restored.');
+    throw withOutcome(error, 'Its data is restored.');
   });
   await finish();
   return { app, id, volumes: ids.size, instances };
@@ -220,6 +219,16 @@ function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current):
       hint: '`devcluster up` upgrades nodes of an older devcluster.',
     });
   });
+}
+
+/** Deploys the stored definition. If it runs from a folder, its labels name the files that are there now. */
+async function creation({ context, destination: { marathon }, removal }: Restore): Promise<Change> {
+  const stored = withInstances(storedDefinition(removal), instancesIn(removal));
+  const version = stored as unknown as StoredVersion;
+  const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
+  const { definition = stored, mismatch } = plan.kind === 'relabelled' ? plan : {};
+  if (mismatch) context.progress.warn(`${mismatch.message}. ${mismatch.hint}`);
+  return (force) => (isPod(definition) ? marathon.putPod(definition, force) : marathon.putApp(definition, force));
 }
 
 function scaling({ destination: { marathon } }: Restore, current: Current, instances: number): Change {
@@ -256,8 +265,9 @@ function nodesDown(what: string, nodes: readonly string[]): DevclusterError {
   });
 }
 
-function withHint(error: unknown, more: string): unknown {
+/** In the message, since the hint is replaced if a full disk or an outage is the cause. */
+function withOutcome(error: unknown, outcome: string): unknown {
   if (!(error instanceof DevclusterError)) return error;
   const { kind, code, message, hint, details } = error;
-  return new DevclusterError(kind, code, message, { hint: hint ? `${hint} ${more}` : more, details, cause: error });
+  return new DevclusterError(kind, code, `${message}\n${outcome}`, { hint, details, cause: error });
 }

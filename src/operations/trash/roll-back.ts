@@ -33,8 +33,9 @@ export async function withDataRestored(
         ),
       );
   }
-  const { kind, code, message, hint = '', details } = error;
-  return new DevclusterError(kind, code, message, { hint: [hint, ...outcomes].join(' '), details, cause: error });
+  const { kind, code, message, hint, details } = error;
+  // Not in the hint, which is replaced if a full disk is the cause.
+  return new DevclusterError(kind, code, [message, ...outcomes].join('\n'), { hint, details, cause: error });
 }
 
 async function restoreLoss(

@@ -47,6 +47,16 @@ it('command lines name the cluster that -c named, once', () => {
   );
 });
 
+it('command lines name the target that --target named, if they can have one', () => {
+  const target = { name: 'shared', commands: ['scale', 'restart-app'] };
+  const asTyped = commandLinesWith('devcluster', ['scale', 'restart', 'restart-app'], undefined, target);
+  expect(asTyped`Run \`devcluster scale ${'/db'} 0\` or \`devcluster restart-app /db\`.`).toBe(
+    'Run `devcluster scale --target shared /db 0` or `devcluster restart-app --target shared /db`.',
+  );
+  const others = '`devcluster restart`, `devcluster scale /db 0 --target local`';
+  expect(asTyped([others])).toBe(others);
+});
+
 it('values in a text stay as they are, whatever they look like', () => {
   const asTyped = commandLinesWith('npx devcluster', ['logs', 'up'], 'shop');
   expect(asTyped`It said: ${'Run `devcluster up`.'} See devcluster ${'logs'}, not devcluster ${'0.1.0'}.`).toBe(

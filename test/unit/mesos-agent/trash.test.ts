@@ -2,6 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
+import { openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
+import { handleMessage } from '../../../src/embedded/mesos-agent/messages.ts';
 import { surplusOf } from '../../../src/embedded/mesos-agent/trash/eviction.ts';
 import {
   closeTrash,
@@ -72,6 +75,33 @@ test('the size limit evicts whole removals, the oldest first, but never the newe
   expect(evicted(70)).toEqual([]);
   expect(evicted(69)).toEqual(['oldest', 'its other volume']);
   expect(evicted(1)).toEqual(['oldest', 'its other volume', 'older']);
+});
+
+test('the size limit spares the last removal, even if an earlier one was made while the clock was advanced', () => {
+  const entry = { volume: 'v', instance: 'i', reason: 'removed', bytes: 10 } as const;
+  const entries = [
+    { ...entry, id: 'earlier', removedAt: dayMs, trashedAt: 0 },
+    { ...entry, id: 'last', removedAt: 600_000, trashedAt: 600_000 },
+  ];
+  expect(surplusOf(entries, { maxAgeMs: dayMs, maxBytes: 1 }, 0)).not.toContain(entries[1]);
+});
+
+test("a volume that can't be moved reaches the trash with its note after the agent has restarted", async () => {
+  const { workDir } = trash;
+  const open = () => openJournal(join(workDir, 'journal'), silentLogger, 1);
+  const journal = open();
+  journal.record({ k: 'resources', resources: [volume('old')] });
+  writeFileSync(trashFolder(workDir), '');
+  const agent = { journal, trash, flags: { workDir }, context: { log: silentLogger } } as Agent;
+  handleMessage(agent, { type: 'CHECKPOINT_RESOURCES', resources: [], removal: JSON.stringify(note) });
+  journal.close();
+  rmSync(trashFolder(workDir));
+  for (const _restart of [1, 2]) {
+    const recovered = open();
+    recovered.close();
+    expect(await listEntries(openTrash(trash, recovered.records.destroyed))).toMatchObject([note]);
+    expect(trashedRows()).toEqual(['old']);
+  }
 });
 
 test('a volume is kept for its days, and beyond them while a restore runs', async () => {

@@ -14,8 +14,10 @@ export function surplusOf(
 ): TrashEntry[] {
   const surplus = entries.filter(({ restore, trashedAt }) => !restore && now - trashedAt >= maxAgeMs);
   const left = entries.filter((entry) => !surplus.includes(entry)).sort((a, b) => a.removedAt - b.removedAt);
-  const isNewest = ({ reason, removedAt }: TrashEntry) =>
-    !left.some((other) => other.reason === reason && other.bytes !== 0 && other.removedAt > removedAt + togetherMs);
+  const isLast = (entry: TrashEntry, by: 'removedAt' | 'trashedAt') =>
+    !left.some((other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + togetherMs);
+  // `removedAt` is by Marathon's clock, which a test may have advanced for an earlier removal.
+  const isNewest = (entry: TrashEntry) => isLast(entry, 'removedAt') || isLast(entry, 'trashedAt');
   let total = left.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
   for (const entry of left) {
     // The volumes of one removal are of little use without each other.

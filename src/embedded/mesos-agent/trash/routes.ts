@@ -55,7 +55,8 @@ async function bodyOf<T>(request: HttpRequest): Promise<Partial<T>> {
 
 /** The volumes are read first: one that is destroyed meanwhile is then in both lists rather than in none. */
 async function contentOf(agent: Agent): Promise<TrashContent> {
-  const volumes = resourcesOf(agent).filter(goesToTrash).map(idOf);
+  const pending = [...agent.trash.pending.values()].map(({ volume }) => volume);
+  const volumes = [...resourcesOf(agent).filter(goesToTrash), ...pending].map(idOf);
   return { volumes, entries: await listEntries(agent.trash) };
 }
 

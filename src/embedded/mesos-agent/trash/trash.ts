@@ -18,6 +18,7 @@ import type { Cancel, Clock } from '../../../support/clock.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { createLimiter, type Limiter } from '../../../support/limiter.ts';
 import type { Logger } from '../../../support/logger.ts';
+import type { DestroyedVolume } from '../records.ts';
 import { persistentPath } from '../tasks/volumes.ts';
 import { surplusOf } from './eviction.ts';
 
@@ -34,7 +35,7 @@ export interface Trash extends TrashOptions {
   /** One pass at a time. */
   readonly inTurn: Limiter;
   /** Destroyed volumes that couldn't be moved yet, as on a full disk, by their folders. */
-  readonly pending: Map<string, () => void>;
+  readonly pending: Map<string, DestroyedVolume>;
   pausedUntil: number;
   cancelPass: Cancel;
 }
@@ -43,7 +44,8 @@ const hourMs = 3_600_000;
 /** The first pass waits, so that it doesn't slow down the node's start or a deployment. */
 const soonMs = 5000;
 
-export function openTrash(options: TrashOptions): Trash {
+/** @param destroyed what was pending when the agent last stored its resources */
+export function openTrash(options: TrashOptions, destroyed: readonly DestroyedVolume[] = []): Trash {
   const trash: Trash = {
     ...options,
     closing: new AbortController(),
@@ -52,7 +54,11 @@ export function openTrash(options: TrashOptions): Trash {
     pausedUntil: 0,
     cancelPass: () => {},
   };
-  if (existsSync(trashFolder(options.workDir))) schedulePass(trash, soonMs);
+  for (const each of destroyed) {
+    const path = persistentPath(options.workDir, each.volume) ?? '';
+    if (existsSync(path)) trash.pending.set(path, each);
+  }
+  if (trash.pending.size > 0 || existsSync(trashFolder(options.workDir))) schedulePass(trash, soonMs);
   return trash;
 }
 
@@ -69,16 +75,16 @@ export function goesToTrash({ disk }: Resource): boolean {
 /** Moves a destroyed volume to the trash. If that fails, it stays where it is until a later try succeeds. */
 export function discard(trash: Trash, volume: Resource, note: RemovalNote | undefined): void {
   const path = persistentPath(trash.workDir, volume) ?? '';
-  const known = { removedAt: trash.clock.now(), ...note };
-  trash.pending.set(path, () => moveToTrash(trash, volume, 'removed', known));
+  trash.pending.set(path, { volume, note: { removedAt: trash.clock.now(), ...note } });
   movePending(trash);
   schedulePass(trash, soonMs);
 }
 
-function movePending({ pending, log }: Trash): void {
-  for (const [path, move] of pending)
+function movePending(trash: Trash): void {
+  const { pending, log } = trash;
+  for (const [path, { volume, note }] of pending)
     try {
-      move();
+      moveToTrash(trash, volume, 'removed', note);
       pending.delete(path);
     } catch (error) {
       log.error("a destroyed volume can't be moved to the trash yet", { path, error });
@@ -90,7 +96,7 @@ function moveToTrash(
   { workDir, clock }: Trash,
   resource: Resource,
   reason: TrashEntry['reason'],
-  note: Pick<RemovalNote, 'removedAt'> & Partial<RemovalNote>,
+  note: DestroyedVolume['note'],
 ): void {
   const volume = resource.disk?.persistence?.id ?? '';
   const path = persistentPath(workDir, resource) ?? '';
