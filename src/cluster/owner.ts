@@ -4,7 +4,7 @@ import { bootId, identify, isAlive, type ProcessIdentity } from '../support/proc
 
 /** The process that a throw-away cluster was made for; in the cluster's record before anything is started. */
 export interface ClusterOwner extends ProcessIdentity {
-  /** Distinguishes owners in one process. */
+  /** Distinguishes owners in one process: the end of a worker thread must not remove the clusters of others. */
   id: string;
   /**
    * When it became an owner, as an ISO 8601 time. Without it, 57d14b0 removes the owner's clusters when it shares their

@@ -62,6 +62,7 @@ export function installScript(setup: ResolverSetup): string {
     // Versions before 251 take 127.0.0.1 and the links' own addresses for this machine's, and no others of 127/8.
     const own = [...new Set(ends.map(({ host }) => host).filter((host) => host !== '127.0.0.1'))];
     return lines(
+      // A link of its own: servers in resolved.conf are asked for all names, and Mesos-DNS would send those back.
       `ip link add ${link} type dummy`,
       // The link needs an address in any case; this one is reserved for documentation (RFC 5737).
       ...(own.length > 0 ? own : ['192.0.2.53']).map((host) => `ip address add ${host}/32 scope global dev ${link}`),

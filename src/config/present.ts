@@ -1,6 +1,10 @@
 import { type Component, components } from '../protocols/components.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 
+/**
+ * `only` stays a key of its own, instead of being rewritten to `components`: a cluster's record keeps flags key by key,
+ * so the file's `components` would override `--only` at the next plain `up`.
+ */
 export function isLeftOut({ components: settings, only }: RawConfig, component: Component): boolean {
   return settings?.[component] === false || (only !== undefined && !only.includes(component));
 }

@@ -128,6 +128,7 @@ complete -o default -F _devcluster devcluster
 `;
 }
 
+/** A script of its own, since zsh's emulation of bash completes nothing with that of bash. */
 function zsh(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
   return `#compdef devcluster
 # zsh completion for devcluster: eval "$(devcluster completion zsh)"

@@ -4,7 +4,8 @@ import { Loading } from './loading.tsx';
 import { useResource } from './use-resource.ts';
 
 /**
- * A large part of the page, such as the editor, whose script is requested when it is first shown.
+ * A large part of the page, such as the editor, whose script is requested when it is first shown. Not for pages:
+ * Chromium aborts all requests when Docker creates a network, and they would stay empty.
  * @param name for the message in its place while it can't be loaded
  */
 export function onDemand<P extends object>(name: string, load: () => Promise<ComponentType<P>>): ComponentType<P> {

@@ -14,7 +14,10 @@ export interface SocketOwner {
   inode: number;
 }
 
-/** The beginning of a table's row, after its number, for the socket at `from` that is connected to `to`. */
+/**
+ * The beginning of a table's row, after its number, for the socket at `from` that is connected to `to`. Both ends must
+ * match, since sockets to different places can share an address and port.
+ */
 export function rowKey(table: SocketTable, from: Endpoint, to: Endpoint): string {
   const end = ({ address, port }: Endpoint) =>
     `${addressKey(table, address)}:${port.toString(16).toUpperCase().padStart(4, '0')}`;

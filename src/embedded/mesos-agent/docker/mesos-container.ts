@@ -46,6 +46,7 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
       Binds: [],
       Mounts: [...context.mounts, { Type: 'bind', Source: context.sandbox, Target: mappedSandbox, ReadOnly: false }],
       Privileged: false,
+      // As the container's first process, a command without a handler would ignore SIGTERM.
       Init: true,
       ...(linux?.shm_size === undefined ? {} : { ShmSize: linux.shm_size * 1024 * 1024 }),
       ...(linux?.ipc_mode === 'SHARE_PARENT' ? { IpcMode: parentOf(placement) } : {}),

@@ -14,7 +14,7 @@ export interface ContainerNetwork {
   others: readonly string[];
   /**
    * The network that connects it with its node and the cluster's DNS servers. The container joins it even if the task
-   * only names others.
+   * only names others: Docker isolates bridges, and connecting nodes to those would change their addresses.
    */
   reachedIn: string;
   /** As `default_container_dns` distinguishes them. */

@@ -139,6 +139,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
         counts.succeeded++;
       } catch (error) {
         if (!job.signal.aborted) counts.failed++;
+        // Unlike upstream: a task that keeps restarting would fill the disk before its sandboxes are collected.
         programs.tidy(['find', job.sandbox, ...besideOutput, '-exec', 'rm', '-rf', '--', '{}', '+']);
         throw error;
       }

@@ -7,7 +7,8 @@ import { FetchError } from './fetch-plan.ts';
 /**
  * Keeps the archives of one task from writing outside the sandbox. tar and unzip refuse a link that leads out followed
  * by a file behind it, but only within one archive: with two, the first could bring the link, and the second write
- * through it. So links that may lead out are moved away while more is fetched, and put back at the end.
+ * through it. So links that may lead out are moved away while more is fetched, and put back at the end. Refusing
+ * them would break every packed Python environment.
  */
 export interface Unpacking {
   /** Call it after each archive. @throws FetchError for files that no archive may contain */

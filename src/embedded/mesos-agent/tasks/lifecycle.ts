@@ -217,7 +217,7 @@ function reportOnce(life: TaskLife, state: TaskState, rest?: Partial<TaskUpdate>
 
 /**
  * Kills a task. A task that is killed again can only get less time, and keeps the time that it has if there is no
- * policy.
+ * policy. Upstream would apply the default then, but frameworks repeat kills, and the agent kills the rest of a pod.
  */
 function kill(life: TaskLife, policy?: KillPolicy, cause: KillCause = 'asked'): void {
   const { spec, killed: before } = life;

@@ -113,7 +113,10 @@ function enter(cluster: Cluster, subscription: AgentSubscription, givenId: strin
   return agent;
 }
 
-/** Tells a framework that a task which was reported lost is still running. */
+/**
+ * Tells a framework that a task which was reported lost is still running. As since Mesos 1.5, the task isn't killed even
+ * if the framework isn't partition-aware.
+ */
 function welcomeBack(cluster: Cluster, agent: Agent, task: Task, message: string): void {
   const framework = cluster.frameworks.get(task.frameworkId);
   if (!framework?.connected) return;

@@ -146,7 +146,10 @@ export interface Message {
   body: Buffer;
 }
 
-/** An event as a message for drivers; undefined for those that they don't know. */
+/**
+ * An event as a message for drivers; undefined for those that they don't know. As upstream, it isn't sent as a
+ * `mesos.scheduler.Event`: the driver would then hide a status' uuid, which Marathon needs to acknowledge it.
+ */
 export function toDriverMessage(event: SchedulerEvent, context: DriverContext): Message | undefined {
   const framework_id = { value: context.frameworkId };
   switch (event.type) {

@@ -98,7 +98,8 @@ function pass(connection: Connection, item: Pending, command: Command, path?: st
 
 /**
  * The part of a write that goes into the log, which all servers apply, and again after each start: the request as it
- * came if it is well-formed, otherwise an operation that is refused in its place.
+ * came if it is well-formed, otherwise an operation that is refused in its place. That takes a zxid, as upstream, and
+ * its reply can't overtake others.
  */
 function loggable(type: number, frame: Buffer): { type: number; body: Buffer } {
   try {

@@ -83,6 +83,7 @@ export function createTree(): Tree {
   tree.nodes.set('/', emptyNode({ data: '' }));
   link(tree, '/zookeeper', emptyNode({ data: '' }));
   link(tree, '/zookeeper/quota', emptyNode({ data: '' }));
+  // Upstream 3.8 shows this aversion too.
   link(tree, '/zookeeper/config', emptyNode({ data: '', acl: readOnlyAcl, aversion: -1 }));
   return tree;
 }
