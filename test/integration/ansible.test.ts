@@ -1,13 +1,12 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { block } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
-const docs = readFileSync(new URL('../../docs/apps.md', import.meta.url), 'utf8');
-const playbook = /^```yaml\n(# deploy\.yml.*?)^```/ms.exec(docs)?.[1] ?? '';
+const playbook = block('playbook');
 const isThere = spawnSync('ansible-playbook', ['--version']).status === 0;
 
 describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no ansible-playbook'))(

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
@@ -145,18 +146,13 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/fixture.md', async () => {
-  const text = await readFile(join(packageFolder, 'docs', 'fixture.md'), 'utf8');
-  const fileFor = (command: string) => {
-    const [, name = '', content = ''] =
-      new RegExp(`\`\`\`js\\n// (\\S+): ${command}\\n([^]*?)\`\`\``).exec(text) ??
-      expect.fail(`no file for ${command}`);
-    return { name, content };
-  };
+describe('the files to begin with in docs/fixture.md', () => {
+  /** A block's first line names its file. */
+  const fileOf = (content: string) => ({ name: /^\/\/ (\S+):/.exec(content)?.[1] ?? '', content });
 
   it('pass with vitest', async () => {
     await createProject('first-vitest');
-    const { name, content } = fileFor('npx vitest run');
+    const { name, content } = fileOf(block('vitest'));
     await writeFile(join(project, name), content);
     expect(await startVitest().ended).toMatchObject({ code: 0, output: expect.stringMatching(/Tests +1 passed/) });
     await untilNothingIsLeft();
@@ -164,7 +160,7 @@ describe('the files to begin with in docs/fixture.md', async () => {
 
   it('pass with node:test', async () => {
     await createProject('first-node-test');
-    const { name, content } = fileFor('node --test');
+    const { name, content } = fileOf(block('nodeTest'));
     await writeFile(join(project, name), content);
     const { NODE_TEST_CONTEXT, ...env } = process.env;
     const { stdout } = await run(process.execPath, ['--test'], {
