@@ -226,8 +226,8 @@ killed, and the exit code is 141.`,
       { name: 'action', summary: 'default: list', choices: ['set', 'import', 'list', 'remove'] },
       { name: 'name', summary: 'its name; import: a .env file', names: 'secrets' },
     ],
-    details: `The value is read from stdin or a prompt, never from an argument. It is kept in a file that only you can read, and only
-the app's tasks get it. In Docker, \`docker inspect\` shows the environment of tasks; secrets as files stay hidden.
+    details: `The value is read from stdin or a prompt, never from an argument. It is kept in a file that only you can read. Any app
+of the cluster can name it. In Docker, \`docker inspect\` shows the environment of tasks; secrets as files stay hidden.
 A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/password"}}.`,
     examples: [
       'printf %s "$PASSWORD" | devcluster secret set DB_PASSWORD',

@@ -9,6 +9,7 @@ Generated from the table of commands by \`npm run generate\`; \`devcluster help 
 
 Progress goes to stderr, results to stdout. With \`--json\` stdout is one JSON document, or one line per event of a stream;
 errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal there are no questions.
+[scripting.md](scripting.md) lists the JSON fields.
 
 | exit code | means |
 | --- | --- |

@@ -14,7 +14,7 @@ export interface Choice {
   explanation: string | undefined;
 }
 
-type Choices = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 'images'>;
+type Choices = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 'images' | 'network'>;
 
 /**
  * Chooses where a new cluster runs, and with whose programs. What the configuration names is used or refused; `auto`
@@ -24,10 +24,18 @@ type Choices = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 'images
  */
 export function chooseRuntimeAndEngine(config: Choices, docker: EngineSurvey | undefined): Choice {
   if (config.runtime === 'docker' && docker?.available === false) throw docker.error;
-  const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && docker?.available === true);
+  const suitsDocker = docker?.available === true && !needsProcesses(config);
+  const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && suitsDocker);
   const choice = inDocker ? chooseInDocker(config, docker) : chooseAsProcess(config, docker);
   refuseMixes(config, choice.engine, docker?.available ? suitableSet(docker.traits) : undefined);
   return choice;
+}
+
+/** Credentials only work with local processes. If other settings need Docker, `withCredentials` names the conflict. */
+function needsProcesses(config: Choices): boolean {
+  if (!config.network.credentials) return false;
+  const upstream = realComponents(config, config.engine === 'auto' ? 'embedded' : config.engine);
+  return upstream.every((component) => localPrograms.includes(component) && !config.components[component].image);
 }
 
 /**
@@ -95,9 +103,7 @@ function chooseAsProcess(config: Choices, docker: EngineSurvey | undefined): Cho
   const image = real.find((component) => config.components[component].image !== undefined);
   if (image) throw engineMissing(`the image of ${image}`, docker);
   const picked = [
-    ...(config.runtime === 'auto'
-      ? [`local processes (${docker?.available === false ? lowerFirst(docker.reason) : 'Docker was not checked'})`]
-      : []),
+    ...(config.runtime === 'auto' ? [`local processes (${whyNotDocker(docker)})`] : []),
     ...(config.engine === 'auto'
       ? [
           `devcluster's own servers${real.length > 0 ? ` for all but ${real.join(', ')}` : ''} (the real ones run in Docker)`,
@@ -105,6 +111,11 @@ function chooseAsProcess(config: Choices, docker: EngineSurvey | undefined): Cho
       : []),
   ];
   return { runtime: 'process', engine, explanation: explain(picked) };
+}
+
+function whyNotDocker(docker: EngineSurvey | undefined): string {
+  if (!docker) return 'Docker was not checked';
+  return docker.available ? "credentials don't work in Docker" : lowerFirst(docker.reason);
 }
 
 function explain(picked: readonly string[]): string | undefined {

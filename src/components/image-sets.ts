@@ -123,7 +123,7 @@ export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
       'Its Mesos has no docker command that engines from 29.0 on accept; agents are given that of another image.',
       oldJvm,
     ],
-    tried: 'with the original programs in images of the same form; the published images were not',
+    tried: "with Mesos 1.11.0 and Mesos-DNS 0.8-dev in locally built images; this set's 1.7.1 and 0.6.0 have never run",
   },
   'native-arm64': {
     summary:
@@ -255,6 +255,12 @@ export function dockerCliOf(config: Choices, suitable: ImageSetName): Omit<Chose
   const isKnown = config.components['mesos-agent'].image === undefined;
   if (!isKnown || !imageSets[imageSetOf(config, suitable)].needsDockerCli) return undefined;
   return { ...dockerCli, own: false, ...placed(config, dockerCli.reference, dockerCli.fallbacks) };
+}
+
+/** All images of a set, including the one with its agents' docker command. */
+export function referencesOf({ images, needsDockerCli }: ImageSet): string[] {
+  const all = [...Object.values(images), ...(needsDockerCli ? [dockerCli] : [])];
+  return [...new Set(all.map(({ reference }) => reference))];
 }
 
 /** An image that a cluster needs, and its purpose. */

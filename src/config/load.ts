@@ -94,6 +94,14 @@ export async function loadClusterName(sources: ConfigSources): Promise<string> {
   return (await readName(sources)) ?? defaultClusterName(ownUserName());
 }
 
+/** The file's `name`, if DEVCLUSTER_NAME replaces it with another one. A file with mistakes has none. */
+export async function nameHiddenByVariable(sources: ConfigSources): Promise<string | undefined> {
+  const override = overridesOf(sources).findLast(({ path }) => path === 'name');
+  if (override?.source !== settings.name.variable) return undefined;
+  const name = await readName(sources).catch(() => undefined);
+  return name === override.value ? undefined : name;
+}
+
 /**
  * Reads only `timeouts.deployment`, without loading the schema; other mistakes in the file don't affect it.
  * @returns undefined without a readable file

@@ -65,7 +65,7 @@ export const settings = {
     kind: 'text',
     pattern: clusterNamePattern,
     rule: clusterNameRule,
-    description: 'Name of the cluster. Default: DEVCLUSTER_NAME, else dev-<user>',
+    description: 'Name of the cluster; DEVCLUSTER_NAME overrides it. Default: dev-<user>',
     variable: 'DEVCLUSTER_NAME',
   },
   runtime: {

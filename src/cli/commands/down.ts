@@ -1,7 +1,7 @@
 import { down, downAll } from '../../cluster/down.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
-import { clusterContext, clusterName } from '../open-cluster.ts';
+import { clusterContext, clusterName, warnOfHiddenName } from '../open-cluster.ts';
 
 /** `down` */
 export async function run(context: Context<'down'>): Promise<void> {
@@ -19,6 +19,7 @@ export async function run(context: Context<'down'>): Promise<void> {
     return;
   }
   const name = await clusterName(context);
+  await warnOfHiddenName(context, name);
   const before = await clusters.records.read(name).catch(() => undefined);
   const removed = await down(clusters, name, options);
   context.output.result({ name, removed }, describeRemoval(name, removed, before?.phase === 'kept', options.keepData));

@@ -5,6 +5,7 @@ import {
   type ImageSet,
   imageSets,
   imagesOf,
+  referencesOf,
   suitableSet,
   unsuitable,
 } from '../../components/image-sets.ts';
@@ -231,7 +232,7 @@ async function suitability(
   set: ImageSet,
   traits: EngineTraits,
 ): Promise<Finding> {
-  const wanted = [...new Set(Object.values(set.images).map(({ reference }) => reference))];
+  const wanted = referencesOf(set);
   const here = await engine.with(async (docker) => {
     const all: unknown = await docker.listImages();
     if (!Array.isArray(all)) throw new Error('its list of images is invalid');

@@ -40,6 +40,15 @@ describe('where a cluster runs and by whose programs', () => {
     expect(chosen({})).toMatchObject({ runtime: 'process', engine: 'embedded' });
   });
 
+  it('is local processes for credentials, unless something else needs Docker', () => {
+    const network = { credentials: true };
+    expect(chosen({ network }, everyImage)).toMatchObject({
+      runtime: 'process',
+      explanation: expect.stringContaining("local processes (credentials don't work in Docker)"),
+    });
+    expect(chosen({ network, engine: 'mesos' }, everyImage).runtime).toBe('docker');
+  });
+
   it('reports the choice with its reason and the alternative', () => {
     expect(chosen({}, docker('zookeeper:3.9')).explanation).toBe(
       "Using Docker 27.1.0 (or --runtime process) and devcluster's own servers (or --engine mesos, which pulls the real ones)",

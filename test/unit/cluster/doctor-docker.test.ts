@@ -13,7 +13,7 @@ import {
   whoAnswers,
 } from '../../../src/cluster/doctor/docker.ts';
 import { runChecks } from '../../../src/cluster/doctor/doctor.ts';
-import { cgroupsOf, imageSets } from '../../../src/components/image-sets.ts';
+import { cgroupsOf, imageSets, referencesOf } from '../../../src/components/image-sets.ts';
 
 const amd64 = { arch: 'amd64', cgroups: 'v2' } as const;
 /** Recorded answers of engines about themselves. */
@@ -110,4 +110,9 @@ describe('doctor', () => {
       await rm(folder, { recursive: true, force: true });
     }
   });
+});
+
+it("counts the image with the agents' docker command among those of a set", () => {
+  expect(referencesOf(imageSets.apache)).toContain('docker:28-cli');
+  expect(referencesOf(imageSets.clusterd)).not.toContain('docker:28-cli');
 });
