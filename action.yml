@@ -5,7 +5,7 @@ description: >-
 inputs:
   run:
     description: >-
-      Shell commands that need the cluster. It is stopped behind them, whatever becomes of them. Without it the cluster
+      Shell commands that need the cluster. It is stopped afterwards, even if they fail. Without it the cluster
       stays for the steps that follow; stop it with a last step that has `stop: true` and `if: always()`.
     default: ''
   stop:

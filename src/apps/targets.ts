@@ -64,7 +64,7 @@ export async function writeTargets(file: string, list: TargetList): Promise<void
 export function checkTargetName(name: string): string {
   if (namePattern.test(name) && name !== ownCluster) return name;
   throw new DevclusterError('usage', 'BAD_TARGET_NAME', `'${name}' is not a valid target name`, {
-    hint: `Use at most 31 small letters, digits and hyphens, beginning with a letter; '${ownCluster}' is your own cluster.`,
+    hint: `Use at most 31 lowercase letters, digits and hyphens, beginning with a letter; '${ownCluster}' is your own cluster.`,
   });
 }
 

@@ -192,7 +192,7 @@ container, else on this machine.`,
       { flags: '--timeout <seconds>', summary: 'how long to wait for a node with room; default: 120', type: 'seconds' },
       targetOption,
     ],
-    details: `The output is streamed, the exit code is the command's, and Ctrl-C ends it. It starts in an empty folder on one of the
+    details: `The output is streamed, the exit code is the command's, and Ctrl-C stops it. It starts in an empty folder on one of the
 nodes, so name your files by their full paths. If it writes to a closed pipe and doesn't end within 3 seconds, it is
 killed, and the exit code is 141.`,
     examples: [

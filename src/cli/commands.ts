@@ -29,7 +29,7 @@ const table = [
       ...settingOptions('up'),
       {
         flags: '--pull <when>',
-        summary: 'pull images of the real programs; default: missing',
+        summary: 'pull images of the upstream programs; default: missing',
         choices: ['missing', 'always', 'never'],
       },
       { flags: '--keep-failed', summary: 'on failure, keep what was started' },
@@ -163,7 +163,7 @@ a killed node back.`,
   {
     name: 'resolver',
     group: 'cluster',
-    summary: "let this machine look up the cluster's names",
+    summary: "let this machine resolve the cluster's DNS names",
     arguments: [
       {
         name: 'action',
@@ -197,7 +197,7 @@ a killed node back.`,
     options: [
       ...settingOptions('run', {
         runtime: 'where services run; default: process',
-        engine: 'whose programs run; default: embedded',
+        engine: 'server implementation; default: embedded',
       }),
       {
         flags: '--artifacts <folder>',
@@ -265,7 +265,7 @@ you pass --yes.`,
         type: 'integer',
       },
     ],
-    details: `These are the images of the real programs, of nodes, and of apps that were built here. Digests of what is pulled are
+    details: `These are the images of the upstream programs, of nodes, and of apps that were built here. Digests of what is pulled are
 pinned in devcluster.lock beside the configuration, so that everybody gets the same.`,
   },
   {

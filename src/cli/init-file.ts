@@ -20,9 +20,9 @@ ${line('nodes')}
 
 # Where services run: docker (containers), process (local processes, no Docker needed), or auto.
 ${line('runtime')}
-# Whose programs run: mesos (the real ones), embedded (devcluster's own servers), or auto.
+# Server implementation: mesos (the upstream programs), embedded (devcluster's own), or auto.
 ${line('engine')}
-# Time limits and intervals: development, or production (the real programs' own).
+# Timeouts and intervals: development, or production (the upstream programs' own).
 # timing: development
 
 # Whether a new cluster gets the sample apps.

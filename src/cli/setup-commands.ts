@@ -7,7 +7,7 @@ export const setupCommands = [
     name: 'onboard',
     group: 'setup',
     summary: 'set up everything, step by step',
-    options: [{ flags: '--images', summary: 'pull the images of the real programs too' }],
+    options: [{ flags: '--images', summary: 'pull the images of the upstream programs too' }],
     details:
       'It keeps what is there, so it can be run again. --yes answers all questions but those for missing secrets.',
     examples: ['devcluster onboard', 'devcluster onboard --yes --json'],

@@ -17,8 +17,8 @@ export function refuseSeed(config: ClusterConfig, engine: Engine): void {
     throw new DevclusterError(
       'missing',
       'SEED_NOT_POSSIBLE',
-      `A seed can't fix the choices of real programs (${real.join(', ')})`,
-      { hint: 'Leave the seed out, or use the engine `embedded`.', details: { components: real } },
+      `A seed can't fix the choices of upstream programs (${real.join(', ')})`,
+      { hint: 'Leave the seed out, or use `engine: embedded`.', details: { components: real } },
     );
 }
 
@@ -40,8 +40,8 @@ export async function advanceTime(
     throw new DevclusterError(
       'missing',
       'CLOCK_NOT_POSSIBLE',
-      `The time of a real ${real.component} can't be advanced`,
-      { hint: 'Wait for it, shorten its interval in the app, or use the engine `embedded`.' },
+      `The time of an upstream ${real.component} can't be advanced`,
+      { hint: 'Wait for it, shorten its interval in the app, or use `engine: embedded`.' },
     );
   await settleAll(nodes.map((node) => runtime.advance(plan, node, ms)));
 }

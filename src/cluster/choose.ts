@@ -64,9 +64,9 @@ function chooseInDocker(config: Choices, docker: EngineSurvey | undefined): Choi
     throw new DevclusterError(
       'missing',
       'ENGINE_WITHOUT_CGROUPS',
-      "Real agents need cgroups, which the Docker engine can't use: it could not end all of their processes",
+      "Upstream agents need cgroups, which the Docker engine can't use: it could not end all of their processes",
       {
-        hint: 'A rootless engine can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use --engine embedded.',
+        hint: 'Rootless Docker can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use --engine embedded.',
       },
     );
   const picked = [
@@ -74,10 +74,10 @@ function chooseInDocker(config: Choices, docker: EngineSurvey | undefined): Choi
     ...(config.engine === 'auto'
       ? [
           engine === 'mesos'
-            ? 'the real programs (or --engine embedded, which starts faster)'
+            ? 'the upstream programs (or --engine embedded, which starts faster)'
             : lacksCgroups
-              ? "devcluster's own servers (the Docker engine can't use cgroups, which real agents need)"
-              : "devcluster's own servers (or --engine mesos, which pulls the real ones)",
+              ? "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)"
+              : 'the embedded servers (or --engine mesos, which pulls the upstream ones)',
         ]
       : []),
   ];
@@ -106,7 +106,7 @@ function chooseAsProcess(config: Choices, docker: EngineSurvey | undefined): Cho
     ...(config.runtime === 'auto' ? [`local processes (${whyNotDocker(docker)})`] : []),
     ...(config.engine === 'auto'
       ? [
-          `devcluster's own servers${real.length > 0 ? ` for all but ${real.join(', ')}` : ''} (the real ones run in Docker)`,
+          `the embedded servers${real.length > 0 ? ` for all but ${real.join(', ')}` : ''} (the upstream ones run in Docker)`,
         ]
       : []),
   ];
@@ -140,9 +140,9 @@ function engineMissing(what: string, docker: EngineSurvey | undefined): Devclust
   return new DevclusterError(
     'missing',
     'ENGINE_MISSING',
-    `The real programs (${what}) only run in Docker${why}; only the real ZooKeeper also runs as a local process`,
+    `The upstream programs (${what}) only run in Docker${why}; only the upstream ZooKeeper also runs as a local process`,
     {
-      hint: "Use --runtime docker, or --engine embedded: devcluster's own servers implement the same protocols.",
+      hint: 'Use --runtime docker, or --engine embedded, whose servers implement the same protocols.',
     },
   );
 }

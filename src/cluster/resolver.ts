@@ -145,7 +145,7 @@ export async function installResolver(context: ClusterContext, setup: ResolverSe
   throw new DevclusterError(
     'missing',
     'RESOLVER_NOT_TOLD',
-    `${setup.kind} could not be set up for the cluster's names`,
+    `${setup.kind} could not be set up for the cluster's DNS names`,
     {
       hint: 'It needs root. `devcluster resolver install --print` shows the commands.',
     },
@@ -158,7 +158,7 @@ export async function uninstallResolver({ records, progress }: ClusterContext, c
   if (!installed) return false;
   const script = removeScript(installed);
   if (!(await runAsRoot(script)))
-    progress.warn(`the machine's resolver still knows the cluster's names; this removes them, as root:\n${script}`);
+    progress.warn(`the machine's resolver still knows the cluster's DNS names; this removes them, as root:\n${script}`);
   await rm(noteIn(records, cluster), { force: true });
   return true;
 }

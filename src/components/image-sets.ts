@@ -95,7 +95,7 @@ export const dockerCliPath = '/usr/local/bin/docker';
 /** All facts about the sets. docs/real-engine.md says what was tested. */
 export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
   clusterd: {
-    summary: 'ZooKeeper, clusterd (the living fork of Mesos), Marathon and the fork of Mesos-DNS; for cgroup v2',
+    summary: 'ZooKeeper, clusterd (the maintained fork of Mesos), Marathon and the fork of Mesos-DNS; for cgroup v2',
     cgroups: ['v2'],
     needsDockerCli: false,
     images: {
@@ -120,7 +120,7 @@ export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
     },
     limits: [
       "Apache Mesos can't start its Docker containerizer where only cgroup v2 is mounted.",
-      'Its Mesos has no docker command that engines from 29.0 on accept; agents are given that of another image.',
+      'Its Mesos has no docker command that Docker 29.0 and newer accept; agents are given that of another image.',
       oldJvm,
     ],
     tried: "with Mesos 1.11.0 and Mesos-DNS 0.8-dev in locally built images; this set's 1.7.1 and 0.6.0 have never run",
@@ -171,10 +171,10 @@ export function unsuitable(name: ImageSetName, { arch, cgroups }: EngineTraits):
   });
   return [
     ...(cgroups === 'none'
-      ? ['its agents need cgroups, and the engine may use none']
+      ? ['its agents need cgroups, and Docker may use none']
       : set.cgroups.includes(cgroups)
         ? []
-        : [`its agents need cgroup ${set.cgroups.join(' or ')}, and the engine's machine has ${cgroups}`]),
+        : [`its agents need cgroup ${set.cgroups.join(' or ')}, and the Docker host has ${cgroups}`]),
     ...(emulated.length > 0 ? [`${emulated.join(', ')} would be emulated: there is no image for linux/${arch}`] : []),
   ];
 }

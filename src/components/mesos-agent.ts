@@ -219,12 +219,12 @@ const signs: readonly Sign[] = [
   {
     code: 'DOCKER_CLI_TOO_OLD',
     text: /client version [\d.]+ is too old|Minimum supported API version/i,
-    hint: "The docker command in the agent's image is older than this engine accepts. Set images.dockerCli to docker:28-cli, and agents are given that image's; see docs/real-engine.md.",
+    hint: "The docker command in the agent's image is too old for this version of Docker. Set images.dockerCli to docker:28-cli, and agents are given that image's; see docs/real-engine.md.",
   },
   {
     code: 'AGENT_WITHOUT_CGROUPS',
     text: /Failed to find a mounted cgroups hierarchy|cgroups? ?v2 is (mandatory|required)|Failed to (determine|prepare|create) .*cgroup/i,
-    hint: "This Mesos can't work with the cgroups of the engine's machine. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or --engine embedded; `devcluster doctor` shows which it has.",
+    hint: "This Mesos can't work with the cgroups of the Docker host. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or --engine embedded; `devcluster doctor` shows which it has.",
   },
   {
     code: 'AGENT_CHANGED',

@@ -5,7 +5,7 @@ export const clusterNamePattern = /^[a-z][a-z0-9-]{0,30}$/;
 /** Valid node names: one label of a host name. */
 export const nodeNamePattern = /^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$/;
 
-export const clusterNameRule = 'at most 31 small letters, digits and hyphens, beginning with a letter';
+export const clusterNameRule = 'at most 31 lowercase letters, digits and hyphens, beginning with a letter';
 
 export const registryPattern = /^[a-zA-Z0-9][a-zA-Z0-9.-]*(:\d+)?(\/[a-z0-9._-]+)*\/?$/;
 export const registryRule = 'a registry like mirror.example.com:5000 or mirror.example.com/folder';

@@ -65,7 +65,10 @@ export function forbiddenMixes(engines: DependentEngines): { component: Componen
       message: `master and agent are a pair from one engine, but the master's is '${master}' and the agent's '${agent}'`,
     });
   if (marathon === 'mesos' && master === 'embedded')
-    mixes.push({ component: 'marathon', message: 'a real Marathon needs a real Mesos master (engine: mesos)' });
+    mixes.push({
+      component: 'marathon',
+      message: 'an upstream Marathon needs an upstream Mesos master (engine: mesos)',
+    });
   return mixes;
 }
 

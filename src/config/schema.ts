@@ -28,7 +28,9 @@ const attributeText = () =>
 const node = z.strictObject({
   name: z.optional(
     doc(
-      z.string().check(z.regex(nodeNamePattern, 'must be a host name of one label: small letters, digits and hyphens')),
+      z
+        .string()
+        .check(z.regex(nodeNamePattern, 'must be a host name of one label: lowercase letters, digits and hyphens')),
       'Name of the node. Default: node-1, node-2, …',
     ),
   ),
@@ -59,8 +61,10 @@ const node = z.strictObject({
 
 const componentSettings = () =>
   z.strictObject({
-    engine: z.optional(doc(z.enum(['mesos', 'embedded']), "Whose program: the real one or devcluster's own server")),
-    image: z.optional(doc(z.string().check(z.minLength(1)), 'Image of the real program')),
+    engine: z.optional(
+      doc(z.enum(['mesos', 'embedded']), 'Server implementation: embedded, or mesos for the upstream program'),
+    ),
+    image: z.optional(doc(z.string().check(z.minLength(1)), 'Image of the upstream program')),
     version: z.optional(doc(z.string().check(z.minLength(1)), 'Tag of the image')),
     env: z.optional(doc(z.record(z.string(), scalar()), 'Environment variables for the program')),
     flags: z.optional(

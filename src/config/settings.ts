@@ -40,7 +40,7 @@ export type Setting<Value = unknown> = (
 
 /** The keys that only group other settings, with their descriptions. */
 export const sections = {
-  images: 'Where the images of the real programs come from',
+  images: 'Where the images of the upstream programs come from',
   network: 'Addresses and names',
   timeouts: 'Timeouts',
   budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes in use don't count",
@@ -85,11 +85,11 @@ export const settings = {
     kind: 'choice',
     choices: ['auto', 'mesos', 'embedded'],
     default: 'auto',
-    description: 'Whose programs run',
+    description: 'Server implementation: embedded, or mesos for the upstream programs',
     variable: 'DEVCLUSTER_ENGINE',
     flag: {
       flags: '--engine <engine>',
-      summary: 'whose programs run; default: auto (mesos if its images are here)',
+      summary: 'server implementation; default: auto (mesos if its images are pulled)',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,
@@ -127,7 +127,7 @@ export const settings = {
     kind: 'choice',
     choices: ['auto', ...imageSetNames],
     default: 'auto',
-    description: 'Which set of images the real programs come from. Default: the one that suits the Docker engine',
+    description: 'Which set of images the upstream programs come from. Default: the one that suits the Docker engine',
     variable: 'DEVCLUSTER_IMAGES',
     flag: { flags: '--set <set>', summary: 'set of images', commands: ['images'] },
     isKept: true,
@@ -147,7 +147,7 @@ export const settings = {
     rule: "an image, 'auto' or 'none'",
     default: 'auto',
     description:
-      "An image whose /usr/local/bin/docker, a static program, is the docker command of real agents; 'none': their own image's. 'auto' takes docker:28-cli where the set's Mesos has none that today's engines accept",
+      "An image whose /usr/local/bin/docker, a static program, is the docker command of upstream agents; 'none': their own image's. 'auto' takes docker:28-cli where the set's Mesos has none that current Docker versions accept",
   },
   'network.addresses': {
     kind: 'choice',
@@ -221,7 +221,7 @@ export const settings = {
   },
   seed: {
     kind: 'text',
-    description: "Makes the random choices of devcluster's own servers repeatable: ports, ids, election timeouts",
+    description: 'Makes the random choices of the embedded servers repeatable: ports, ids, election timeouts',
     variable: 'DEVCLUSTER_SEED',
     flag: { flags: '--seed <text>', summary: "seed for the servers' random choices", commands: ['up', 'run'] },
   },
@@ -232,7 +232,7 @@ export const settings = {
     variable: 'DEVCLUSTER_TIMEOUT',
     flag: {
       flags: '--timeout <seconds>',
-      summary: 'how long to wait until it is ready; default: 120, more for real programs',
+      summary: 'how long to wait until it is ready; default: 120, more for upstream programs',
       commands: ['up', 'run', 'start', 'restart'],
     },
   },

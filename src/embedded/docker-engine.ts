@@ -44,7 +44,7 @@ function prefixOf(engine: EngineConnection): Promise<string> {
 
 async function askVersion({ socketPath, agent }: EngineConnection): Promise<string> {
   const { status, body } = await httpCall(url('/version'), { socketPath, agent, timeoutMs: 10_000 });
-  if (status !== 200) throw new EngineError(503, `the engine answers /version with ${status}`);
+  if (status !== 200) throw new EngineError(503, `Docker answers /version with ${status}`);
   const { ApiVersion = '1.41' } = JSON.parse(body.toString('utf8')) as { ApiVersion?: string };
   const minor = (text: string) => Number(text.split('.')[1]);
   return `/v${minor(ApiVersion) < minor(newestApi) ? ApiVersion : newestApi}`;
@@ -149,10 +149,7 @@ export async function hijack(engine: EngineConnection, path: string, body: objec
     request.once('response', (answer) => {
       answer.resume();
       reject(
-        new EngineError(
-          answer.statusCode ?? 500,
-          `the engine refused a connection to a command (${answer.statusCode})`,
-        ),
+        new EngineError(answer.statusCode ?? 500, `Docker refused a connection to a command (${answer.statusCode})`),
       );
     });
     request.once('error', reject);

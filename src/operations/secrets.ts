@@ -59,7 +59,7 @@ export async function checkSecrets(
     throw new DevclusterError(
       'missing',
       'NO_SECRETS_THERE',
-      `${first.where}: ${cluster ? 'the real Mesos' : destination.name} can't resolve secrets`,
+      `${first.where}: ${cluster ? 'the upstream Mesos' : destination.name} can't resolve secrets`,
       {
         hint: "With --plain-secrets the value is put into the app's definition, where all who may see the app can read it.",
       },

@@ -158,7 +158,7 @@ function describeOwner(ticket: string): string {
 
 function held(name: string, holder: string): DevclusterError {
   return new DevclusterError('conflict', 'LOCK_HELD', `Another process of yours (${holder}) holds the lock '${name}'`, {
-    hint: 'Wait for it; if it is stopped or stuck, end it.',
+    hint: 'Wait for it; if it is suspended or stuck, kill it.',
     details: { lock: name, holder },
   });
 }

@@ -4,7 +4,7 @@
 #   docker build -f templates/ci/Dockerfile -t devcluster .
 #   docker run --rm --init -p 8080:8080 -p 5050:5050 -p 2181:2181 devcluster
 #
-# It is healthy when Marathon leads, and its log says then `ready: MARATHON_URL=…`. SIGTERM ends it in order.
+# It is healthy when Marathon leads, and its log says then `ready: MARATHON_URL=…`. SIGTERM shuts it down gracefully.
 ARG BASE=node:22-slim
 FROM ${BASE}
 COPY package.json LICENSE /opt/devcluster/

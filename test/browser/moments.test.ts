@@ -647,11 +647,11 @@ describe.skipIf(
     await list.route(/\/marathon\//, (route) => route.abort());
     await place.run('node', 'kill', node);
     await list
-      .getByRole('row', { name: new RegExp(`unchecked starting 0 of 1 .* on ${node}, which doesn't answer`) })
+      .getByRole('row', { name: new RegExp(`unchecked starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByRole('link', { name: 'Cluster', exact: true }).click();
     await list.getByRole('listitem', { name: node }).getByText('0 tasks').waitFor();
-    await seen(page, "which doesn't answer");
+    await seen(page, 'to be rescheduled');
     await page
       .getByRole('row', { name: new RegExp(`running, healthy ${node === 'node-2' ? 'node-3' : 'node-2'}`) })
       .waitFor();

@@ -265,7 +265,7 @@ describe.skipIf(none)('images of real programs', () => {
     const warnings: string[] = [];
     const progress: Progress = { ...silentProgress, warn: (text) => void warnings.push(text) };
     expect(await ensure([reference], { progress })).toMatchObject([{ platform: `linux/${architecture}` }]);
-    expect(warnings).toEqual([expect.stringContaining(`is for linux/${architecture}, but the engine's machine is`)]);
+    expect(warnings).toEqual([expect.stringContaining(`is for linux/${architecture}, but the Docker host is`)]);
     const own = `linux/${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
     await expect(ensure([reference], { policy: 'always', platform: own })).rejects.toMatchObject({
       code: 'WRONG_PLATFORM',

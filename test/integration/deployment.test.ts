@@ -158,6 +158,6 @@ it('apps are deployed again when their files are saved, and their output is show
 it('without a leading Marathon, commands say that the state of apps is unknown', async () => {
   expect((await place.run('stop', 'node-1/marathon')).code).toBe(0);
   const { stdout } = await place.run('status');
-  expect(stdout).toContain('no Marathon answers');
+  expect(stdout).toContain('Marathon is not responding');
   expect(stdout).not.toContain(' 0 apps');
 });

@@ -37,7 +37,7 @@ export function entryId(text: string): string {
   const name = text.startsWith(`${catalogGroup}/`) ? text.slice(catalogGroup.length + 1) : text;
   if (isSegment(name) && pathErrors(name).length === 0) return `${catalogGroup}/${name}`;
   throw new DevclusterError('usage', 'BAD_ENTRY_NAME', `Nothing in ${catalogGroup} can have the name '${name}'`, {
-    hint: 'Names have small letters, digits and dashes, such as my-search.',
+    hint: 'Names have lowercase letters, digits and dashes, such as my-search.',
   });
 }
 

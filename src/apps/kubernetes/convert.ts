@@ -81,7 +81,7 @@ function convert(
   if (claims.length > 0 && (upgradeStrategy.minimumHealthCapacity !== 0.5 || upgradeStrategy.maximumOverCapacity !== 0))
     say(
       'upgradeStrategy',
-      `Instances that keep data are updated one after the other. It was ${JSON.stringify(upgradeStrategy)}.`,
+      `Instances that keep data get a rolling update, one at a time. It was ${JSON.stringify(upgradeStrategy)}.`,
     );
   if (headless)
     say(

@@ -57,7 +57,7 @@ export function causeByNode(
     return { app: item.id, kind: 'unplaced', reasons: [], away, sentence: describeAway(away), hopeless: true };
   }
   // An instance with data stays with it.
-  const what = keepsData ? '' : 'a new place for its task on ';
-  const awaits = `${what}${place.name}, which ${place.hasLeft ? 'has left the cluster' : "doesn't answer"}`;
+  const state = place.hasLeft ? 'has left the cluster' : 'is unreachable';
+  const awaits = keepsData ? `${place.name}, which ${state}` : `its task to be rescheduled: ${place.name} ${state}`;
   return { app: item.id, kind: 'starting', awaits, sentence: `waits for ${awaits}`, hopeless: false };
 }

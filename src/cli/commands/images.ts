@@ -89,7 +89,7 @@ async function list(context: Context<'images'>): Promise<void> {
       '  ',
     ),
     ...(embedded.length > 0 ? ['', `  Embedded: ${embedded.join(', ')}`] : []),
-    ...(problems.length > 0 ? ['', `${style.yellow('Does not suit this engine')}: ${problems.join('; ')}.`] : []),
+    ...(problems.length > 0 ? ['', `${style.yellow('Does not suit this Docker host')}: ${problems.join('; ')}.`] : []),
     '',
     tried === undefined
       ? `${style.yellow('Never run anywhere')}: in a clone of devcluster \`npm run test:real -- --set ${set}\` tries it.`
@@ -108,7 +108,7 @@ async function pull(context: Context<'images'>): Promise<void> {
   const engine = openEngine(context.env);
   const { images, set, pinsFile } = await selectImages(context, engine);
   if (images.length === 0)
-    throw new DevclusterError('usage', 'NO_IMAGES', 'This configuration runs no real programs', {
+    throw new DevclusterError('usage', 'NO_IMAGES', 'This configuration runs no upstream programs', {
       hint: 'Set engine: mesos, for the cluster or a component, or leave `engine` out.',
     });
   const update = context.options.update === true;
@@ -130,7 +130,7 @@ async function pull(context: Context<'images'>): Promise<void> {
   context.output.result(
     { set, lockFile: pinsFile, images: ensured },
     pulled.length === 0
-      ? `All images of ${describeSet(set, images)} are here already.`
+      ? `All images of ${describeSet(set, images)} are already pulled.`
       : `${pulled.length} of ${ensured.length} images were pulled; their digests are pinned in ${pinsFile}.`,
   );
 }
@@ -153,7 +153,7 @@ async function prune(context: Context<'images'>): Promise<void> {
   context.output.result(
     { removed: removed.map(describe), freed, kept: kept.map(describe) },
     removed.length === 0
-      ? `Nothing to remove; ${kept.length} images of devcluster's are here.`
+      ? `Nothing to remove; ${kept.length} images of devcluster's are kept.`
       : [
           ...removed.map(({ reference, bytes }) => `removed ${reference} (${megabytes(bytes)} MB)`),
           `${megabytes(freed)} MB are freed, less what other images have of it.`,

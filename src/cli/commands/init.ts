@@ -79,9 +79,9 @@ async function findAnswers(context: Context<'init'>): Promise<InitAnswers> {
         message: 'Which programs?',
         default: answers.engine,
         choices: [
-          { value: 'auto', name: "auto: the real ones if their images are here, else devcluster's own" },
-          { value: 'embedded', name: "embedded: devcluster's own servers" },
-          { value: 'mesos', name: 'mesos: the real ones' },
+          { value: 'auto', name: 'auto: upstream if its images are pulled, else embedded' },
+          { value: 'embedded', name: "embedded: devcluster's own implementations" },
+          { value: 'mesos', name: 'mesos: the upstream programs' },
         ],
       },
       on,

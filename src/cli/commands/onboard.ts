@@ -67,7 +67,7 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
-    heading('Images of the real programs');
+    heading('Images of the upstream programs');
     const missing = await step('images', await import('./images.ts'), { action: 'pull' });
     if (missing !== 0) return end(context, reports, missing);
   }

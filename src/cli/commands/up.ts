@@ -58,10 +58,10 @@ function programsOf({ name, runtime, nodes }: ClusterPlan): string {
   const beside = (engine: string) =>
     `run in a cluster beside it: \`devcluster -c ${name}-${engine} up --engine ${engine}\``;
   if (original.length === 0)
-    return `These are devcluster's own servers ${where}; the original programs ${beside('mesos')}`;
+    return `These are devcluster's embedded servers ${where}; the upstream programs ${beside('mesos')}`;
   const all = services.every(({ engine }) => engine === 'mesos');
   const titles = original.map((component) => componentTable[component].title).join(', ');
-  return `${all ? 'These are the original programs' : `The original programs run for ${titles}`} ${where}; devcluster's own servers ${beside('embedded')}`;
+  return `${all ? 'These are the upstream programs' : `The upstream programs run for ${titles}`} ${where}; the embedded servers ${beside('embedded')}`;
 }
 
 function nextStep(outcome: UpResult['outcome'], app: string | undefined): string {

@@ -49,7 +49,7 @@ export function formatStatus(status: ShownStatus, style: Style): string {
   const closed = (portForwarder?.problems ?? []).map((problem) => `${style.red('✖')} ${problem}`);
   const unknown =
     status.state !== 'stopped' && marathon?.apps === null
-      ? [`${style.red('✖')} apps: no Marathon answers, so nobody knows how they are`]
+      ? [`${style.red('✖')} apps: status unknown: Marathon is not responding`]
       : [];
   const troubles = formatTroubles(status.troubles ?? [], style);
   const remarks = [

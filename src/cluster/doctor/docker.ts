@@ -125,22 +125,22 @@ export function whoAnswers({ version, apiVersion, os, arch, podman }: EngineFact
   return {
     state: 'warning',
     title: `${title}; devcluster supports only Docker engines`,
-    hint: "Clusters of embedded services work through its Docker-compatible API, but differences from Docker aren't handled, and real agents are untested. Use Docker, or --runtime process, which needs neither.",
+    hint: "Clusters of embedded services work through its Docker-compatible API, but differences from Docker aren't handled, and upstream agents are untested. Use Docker, or --runtime process, which needs neither.",
   };
 }
 
 export function machine(info: EngineInfo, { cgroups }: EngineTraits): Finding {
   const rootless = (info.SecurityOptions ?? []).some((option) => option.includes('name=rootless'));
   const desktop = /docker desktop/i.test(info.OperatingSystem ?? '');
-  const title = `The engine's machine: ${info.OperatingSystem ?? 'unknown'}, ${cgroups === 'none' ? 'no cgroups' : `cgroup ${cgroups}`}, storage ${info.Driver ?? 'unknown'}${rootless ? ', rootless' : ''}`;
+  const title = `The Docker host: ${info.OperatingSystem ?? 'unknown'}, ${cgroups === 'none' ? 'no cgroups' : `cgroup ${cgroups}`}, storage ${info.Driver ?? 'unknown'}${rootless ? ', rootless' : ''}`;
   const hints = [
     ...(info.Driver === 'vfs'
       ? ['The storage driver vfs copies whole images for each container: slow and large.']
       : []),
     ...(info.Driver === 'devicemapper' ? ['The storage driver devicemapper is no longer part of newer engines.'] : []),
-    ...(rootless ? ['A rootless engine publishes on 127.0.0.1 only, so each node has a block of ports there.'] : []),
+    ...(rootless ? ['Rootless Docker publishes on 127.0.0.1 only, so each node has a block of ports there.'] : []),
     ...(cgroups === 'none'
-      ? ["Without cgroups it can't limit resources or end all processes of real agents, so these are refused."]
+      ? ["Without cgroups it can't limit resources or end all processes of upstream agents, so these are refused."]
       : info.MemoryLimit === false
         ? ["It can't limit the memory of tasks."]
         : []),
@@ -159,18 +159,18 @@ function ports(sharesNetwork: boolean): Finding {
   return {
     state: 'note',
     title: "Docker publishes a cluster's ports, by default 10 per node for tasks (see `ports`)",
-    hint: "The engine's containers can't join this machine's own network, so everybody who is logged in here can use clusters.",
+    hint: "Docker's containers can't join this machine's own network, so everybody who is logged in here can use clusters.",
   };
 }
 
 export function memory({ MemTotal: total, NCPU: cpus }: EngineInfo): Finding | undefined {
   if (total === undefined) return undefined;
-  const title = `The engine's machine has ${(total / gigabyte).toFixed(1)} GB of memory and ${cpus ?? '?'} CPUs`;
+  const title = `The Docker host has ${(total / gigabyte).toFixed(1)} GB of memory and ${cpus ?? '?'} CPUs`;
   if (total >= realNeeds.memory) return { state: 'ok', title };
   return {
     state: total >= gigabyte ? 'note' : 'warning',
     title,
-    hint: `Three nodes of real programs need some ${realNeeds.memory / gigabyte} GB (Marathon's JVMs most of it); the embedded engine needs 0.3 GB. Docker Desktop sets it under Resources.`,
+    hint: `Three nodes of upstream programs need some ${realNeeds.memory / gigabyte} GB (Marathon's JVMs most of it); the embedded servers need 0.3 GB. Docker Desktop sets it under Resources.`,
   };
 }
 
@@ -185,7 +185,7 @@ async function disk(engine: Engine, info: EngineInfo): Promise<Finding | undefin
   return {
     state: free >= gigabyte / 2 ? 'note' : 'warning',
     title,
-    hint: `Images of real programs take some ${realNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
+    hint: `Images of upstream programs take some ${realNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
   };
 }
 
@@ -193,7 +193,7 @@ export function proxies({ HttpProxy: http, HttpsProxy: https, NoProxy: no }: Eng
   if (!http && !https) return undefined;
   return {
     state: 'note',
-    title: `The engine pulls through a proxy (${withoutPassword(https || http || '')})`,
+    title: `Docker pulls through a proxy (${withoutPassword(https || http || '')})`,
     hint: `Registries on this machine or in your own network must be among its exceptions: ${no || 'there are none'}.`,
   };
 }
@@ -239,7 +239,7 @@ async function suitability(
     return new Set(all.flatMap((image: { RepoTags?: string[] | null } | null) => image?.RepoTags ?? []));
   });
   const there = wanted.filter((reference) => here.has(reference)).length;
-  return judgeSet(name, set, traits, `${there} of ${wanted.length} images are here`);
+  return judgeSet(name, set, traits, `${there} of ${wanted.length} images are pulled`);
 }
 
 export function judgeSet(name: keyof typeof imageSets, set: ImageSet, traits: EngineTraits, here: string): Finding {
@@ -248,10 +248,10 @@ export function judgeSet(name: keyof typeof imageSets, set: ImageSet, traits: En
   if (problems.length > 0)
     return {
       state: 'note',
-      title: `Image set '${name}' does not suit this engine: ${problems.join('; ')}`,
+      title: `Image set '${name}' does not suit this Docker host: ${problems.join('; ')}`,
       hint: set.limits.join(' '),
     };
-  return { state: 'ok', title: `Image set '${name}' suits this engine${chosen}; ${here}` };
+  return { state: 'ok', title: `Image set '${name}' suits this Docker host${chosen}; ${here}` };
 }
 
 /** Checked through the engine, which has its own network settings for registries. */
@@ -275,6 +275,6 @@ async function registry(engine: Engine, { config }: DockerDoctorInput, traits: E
   return {
     state: 'warning',
     title: `${failures.length} of ${asked.length} images can't be pulled`,
-    hint: `${failures.join('; ')}. You can set a mirror by images.registry; the embedded engine needs no images from registries.`,
+    hint: `${failures.join('; ')}. You can set a mirror by images.registry; the embedded servers need no images from registries.`,
   };
 }

@@ -167,11 +167,11 @@ async function checkDnsPort(): Promise<Finding> {
 async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
   try {
     (await openFileView([{ source: '/dev/null', target: '/etc/hosts' }], PATH)).close();
-    return { state: 'ok', title: "Tasks of local clusters resolve the cluster's names like any others" };
+    return { state: 'ok', title: "Tasks of local clusters resolve the cluster's DNS names like any others" };
   } catch (error) {
     return {
       state: 'note',
-      title: `Tasks of local clusters can resolve the cluster's names only by asking $MESOS_DNS_SERVER (${messageOf(error)})`,
+      title: `Tasks of local clusters can resolve the cluster's DNS names only by asking $MESOS_DNS_SERVER (${messageOf(error)})`,
       hint: "This system doesn't allow private mounts. `devcluster resolver install` sets up the names for the whole machine.",
     };
   }
@@ -183,9 +183,9 @@ function checkZooKeeper(env: DoctorInput['env']): Finding {
     const version = findPrograms([{ component: 'zookeeper' }], undefined, env)?.zookeeper?.version;
     return {
       state: 'note',
-      title: `The real ZooKeeper ${version} is here; clusters use it when components.zookeeper.engine is 'mesos'`,
+      title: `The upstream ZooKeeper ${version} is here; clusters use it when components.zookeeper.engine is 'mesos'`,
     };
   } catch (error) {
-    return { state: 'note', title: `${messageOf(error)}; the embedded engine doesn't need it` };
+    return { state: 'note', title: `${messageOf(error)}; the embedded servers don't need it` };
   }
 }

@@ -7,12 +7,12 @@ const general: readonly Sign[] = [
   {
     code: 'OUT_OF_MEMORY',
     text: /Could not reserve enough space for (the )?.*object heap|Invalid maximum heap size|insufficient memory for the Java Runtime/,
-    hint: 'Its heap is set larger than the available memory. Reduce it (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx512m); `devcluster doctor` shows how much memory the engine has.',
+    hint: 'Its heap is set larger than the available memory. Reduce it (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx512m); `devcluster doctor` shows how much memory Docker has.',
   },
   {
     code: 'OUT_OF_MEMORY',
     text: /java\.lang\.OutOfMemoryError|Cannot allocate memory|ended with code 137\b/,
-    hint: "It ran out of memory, or was killed for using too much. For Marathon and ZooKeeper set a larger heap (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx1g); `devcluster doctor` shows how much memory the engine's machine has.",
+    hint: 'It ran out of memory, or was killed for using too much. For Marathon and ZooKeeper set a larger heap (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx1g); `devcluster doctor` shows how much memory the Docker host has.',
   },
   {
     code: 'UNKNOWN_FLAG',
@@ -22,7 +22,7 @@ const general: readonly Sign[] = [
   {
     code: 'EMULATION_FAILED',
     text: /qemu: uncaught target signal|rosetta error|exec format error/i,
-    hint: "The image is built for another architecture, and emulating it failed. Use one for this machine (the set 'native-arm64' on arm64), or the embedded engine for this component.",
+    hint: "The image is built for another architecture, and emulating it failed. Use one for this machine (the set 'native-arm64' on arm64), or --engine embedded for this component.",
   },
   {
     code: 'NO_SUCH_PROGRAM',

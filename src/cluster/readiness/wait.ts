@@ -121,7 +121,7 @@ const causes = [
     text: /EADDRINUSE|address already in use/i,
     kind: 'conflict',
     code: 'PORT_IN_USE',
-    hint: 'Another program has taken the port; end it, then run `devcluster up` again.',
+    hint: 'Another program has taken the port; stop that process, then run `devcluster up` again.',
   },
   { text: /ENOSPC|no space left/, ...diskFull },
   {

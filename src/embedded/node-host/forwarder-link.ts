@@ -49,7 +49,7 @@ export function connectForwarder(options: {
   const sendPorts = async () => {
     const answer = await ask({ taskPorts });
     for (const problem of answer?.problems ?? [])
-      log.warn('a port of this node cannot be reached from the laptop', { problem });
+      log.warn('a port of this node cannot be reached from your machine', { problem });
   };
 
   const open = () => {

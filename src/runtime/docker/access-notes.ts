@@ -23,7 +23,7 @@ function othersNotesOf({ nodes, portForwarder }: ClusterPlan): string[] {
   const services = nodes.flatMap(servicesOf);
   return services.some(({ engine }) => engine === 'mesos')
     ? [
-        `The real programs answer everybody who is logged in here, at the nodes' own addresses (${portForwarder.subnet}), so others can use the cluster.`,
+        `The upstream programs answer everybody who is logged in here, at the nodes' own addresses (${portForwarder.subnet}), so others can use the cluster.`,
       ]
     : [];
 }

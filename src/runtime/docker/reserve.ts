@@ -241,7 +241,7 @@ function publishAddress(
       'REMOTE_ENGINE',
       `The Docker engine is on another machine (${host}), whose loopback addresses can't be reached from here`,
       {
-        hint: "Set network.publish to '0.0.0.0' if everybody who reaches that machine may use the cluster, choose an engine on this machine (DOCKER_HOST, `docker context use`), or use --runtime process.",
+        hint: "Set network.publish to '0.0.0.0' if everybody who reaches that machine may use the cluster, choose a Docker engine on this machine (DOCKER_HOST, `docker context use`), or use --runtime process.",
       },
     );
   return { addresses: 'port-blocks', reach: { host, publishedAt: request.publish } };
@@ -258,7 +258,7 @@ function refuseOtherFolder(
   throw new DevclusterError(
     'conflict',
     'NAME_IN_USE',
-    `The engine already has a cluster '${cluster}' of another origin: ${foreign.name} belongs to ${foreign.folder}`,
+    `Docker already has a cluster '${cluster}' of another origin: ${foreign.name} belongs to ${foreign.folder}`,
     {
       hint: 'Use another name with -c. Removing that cluster would delete its data.',
       details: { folder: foreign.folder },

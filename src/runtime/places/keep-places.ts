@@ -116,7 +116,7 @@ async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken
         'PORT_IN_USE',
         `Port ${problem.port} (${name}) at ${problem.address}, which ${site.name} had before, ${describeProblem(problem, taken)}`,
         {
-          hint: "End that program. Or 'devcluster down --keep-data' and 'devcluster up' get other ports, and keep the cluster's data.",
+          hint: "Stop that process. Or 'devcluster down --keep-data' and 'devcluster up' get other ports, and keep the cluster's data.",
           details: { port: problem.port, name, address: problem.address },
         },
       );

@@ -90,7 +90,7 @@ export function portTaken(name: PortName, problem: Problem, taken: Taken): Devcl
     'PORT_IN_USE',
     `Port ${port} of ${name} at ${address} ${describeProblem(problem, taken)}`,
     {
-      hint: `End the program that uses it, set ports.${name} to another port, or leave it out to let devcluster choose.`,
+      hint: `Stop the process that uses it, set ports.${name} to another port, or leave it out to let devcluster choose.`,
       details: { port, name, address },
     },
   );
@@ -99,5 +99,5 @@ export function portTaken(name: PortName, problem: Problem, taken: Taken): Devcl
 export function shiftRemark(name: PortName, problem: Problem, port: number, taken: Taken): string {
   if (problem.code === 'EACCES')
     return `Port ${problem.port} (${name}) needs permissions that this user doesn't have, so it is ${port} on every node; 'sudo sysctl net.ipv4.ip_unprivileged_port_start=${problem.port}' allows it for all users.`;
-  return `Port ${problem.port} (${name}) is in use by ${ownerOf(problem, taken)}, so it is ${port} on every node; end that program and recreate the cluster to have ${problem.port}.`;
+  return `Port ${problem.port} (${name}) is in use by ${ownerOf(problem, taken)}, so it is ${port} on every node; stop that process and recreate the cluster to have ${problem.port}.`;
 }

@@ -25,7 +25,7 @@ export function accessNotesOf({ nodes }: ClusterPlan): string[] {
     ];
   const services = nodes.flatMap(servicesOf);
   return services.some(({ engine }) => engine === 'mesos')
-    ? ['The real ZooKeeper answers everybody who is logged in here; the other services answer only you.']
+    ? ['The upstream ZooKeeper answers everybody who is logged in here; the other services answer only you.']
     : [];
 }
 

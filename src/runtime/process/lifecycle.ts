@@ -156,7 +156,7 @@ function refuseToCutPrograms(node: NodePlan): void {
     throw new DevclusterError(
       'missing',
       'PARTITION_NOT_POSSIBLE',
-      `${node.name} can't be cut off: it runs the real ${real.component}, and only devcluster's own servers support this`,
+      `${node.name} can't be cut off: it runs the upstream ${real.component}, and only the embedded servers support this`,
       { hint: `Use 'devcluster node pause ${node.name}', or a cluster with the embedded ${real.component}.` },
     );
 }

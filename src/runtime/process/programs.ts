@@ -40,8 +40,8 @@ export function findPrograms(
 
 /** The error for a real program that can't run as a process, with an alternative. */
 export function notAsProcess(component: Component): DevclusterError {
-  return new DevclusterError('missing', 'NEEDS_DOCKER', `The real ${component} can't run as a local process`, {
-    hint: "Use '--engine embedded'. With the runtime 'process', only ZooKeeper can be the real program.",
+  return new DevclusterError('missing', 'NEEDS_DOCKER', `The upstream ${component} can't run as a local process`, {
+    hint: "Use '--engine embedded'. With the runtime 'process', only ZooKeeper can be the upstream program.",
   });
 }
 
@@ -75,7 +75,7 @@ function findZooKeeper(env: Variables, jarsFolder: string): Program {
   throw new DevclusterError(
     'missing',
     'ZOOKEEPER_MISSING',
-    `The real ZooKeeper can't run here: ${missing.join(', and ')}`,
+    `The upstream ZooKeeper can't run here: ${missing.join(', and ')}`,
     {
       hint:
         "Install it ('apt install zookeeper' brings Java too), or unpack a release and set ZOOKEEPER_HOME to its folder. " +

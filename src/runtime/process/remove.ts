@@ -35,7 +35,7 @@ export async function removeCluster(
   if (left.length > 0) {
     const pids = left.map(({ pid }) => pid);
     throw new DevclusterError('unexpected', 'PROCESSES_LEFT', `These processes can't be ended: ${pids.join(', ')}`, {
-      hint: 'End them as the user they belong to, then run the same command again.',
+      hint: 'Stop them as the user they belong to, then run the same command again.',
       details: { pids },
     });
   }

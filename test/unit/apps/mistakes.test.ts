@@ -73,7 +73,7 @@ describe('a folder with mistakes', () => {
       `Marathon refuses this definition:
   a.json:3: /instances: a number is expected, not "2": write 2 without quotes
   a.json:4: /mem: a number is expected, not "512m": write 512, which is in MB
-  c.yml:3: /id: between its slashes, an id has only small letters, digits, dots and hyphens, which aren't first or last: write /shop/my-app`,
+  c.yml:3: /id: between its slashes, an id has only lowercase letters, digits, dots and hyphens, which aren't first or last: write /shop/my-app`,
     );
   });
 

@@ -91,7 +91,7 @@ describe('why an app is not running', () => {
       lines: async () => [],
       places: async () => findPlace,
     });
-    expect(trouble!.sentence).toBe("waits for a new place for its task on node-1, which doesn't answer");
+    expect(trouble!.sentence).toBe('waits for its task to be rescheduled: node-1 is unreachable');
   });
 
   it('is a node that has left the cluster with the data, whatever Marathon says', async () => {

@@ -51,10 +51,10 @@ describe('where a cluster runs and by whose programs', () => {
 
   it('reports the choice with its reason and the alternative', () => {
     expect(chosen({}, docker('zookeeper:3.9')).explanation).toBe(
-      "Using Docker 27.1.0 (or --runtime process) and devcluster's own servers (or --engine mesos, which pulls the real ones)",
+      'Using Docker 27.1.0 (or --runtime process) and the embedded servers (or --engine mesos, which pulls the upstream ones)',
     );
     expect(chosen({}).explanation).toBe(
-      "Using local processes (no Docker engine answers at unix:///var/run/docker.sock) and devcluster's own servers (the real ones run in Docker)",
+      'Using local processes (no Docker engine answers at unix:///var/run/docker.sock) and the embedded servers (the upstream ones run in Docker)',
     );
   });
 
@@ -130,7 +130,7 @@ describe('where a cluster runs and by whose programs', () => {
   it("is never a combination that can't work, whatever `auto` would choose", () => {
     const marathon = refusal({ components: { marathon: { engine: 'mesos' } } }, docker());
     expect(marathon).toMatchObject({ kind: 'usage', code: 'ENGINES_DO_NOT_MIX' });
-    expect(marathon.message).toContain('a real Marathon needs a real Mesos master');
+    expect(marathon.message).toContain('an upstream Marathon needs an upstream Mesos master');
     expect(refusal({ components: { 'mesos-agent': { engine: 'mesos' } } }, docker()).message).toContain('a pair');
     expect(chosen({ components: { zookeeper: { engine: 'mesos' } } }, docker()).engine).toBe('embedded');
     expect(chosen({ engine: 'mesos', components: { marathon: { engine: 'embedded' } } }, docker()).engine).toBe(

@@ -24,7 +24,7 @@ describe("what an engine's machine means", () => {
   it('has no findings for a suitable engine', () => {
     expect(machine({ OperatingSystem: 'Debian', Driver: 'overlay2' }, amd64)).toEqual({
       state: 'ok',
-      title: "The engine's machine: Debian, cgroup v2, storage overlay2",
+      title: 'The Docker host: Debian, cgroup v2, storage overlay2',
     });
     expect(memory({ MemTotal: 16e9, NCPU: 8 })?.state).toBe('ok');
     expect(proxies({})).toBeUndefined();

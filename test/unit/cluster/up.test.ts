@@ -93,7 +93,7 @@ describe('up', () => {
   it('says in one line what auto picked', async () => {
     await bringUp();
     expect(notes).toEqual([
-      "Using local processes (no Docker engine answers) and devcluster's own servers (the real ones run in Docker)",
+      'Using local processes (no Docker engine answers) and the embedded servers (the upstream ones run in Docker)',
     ]);
   });
 

@@ -84,7 +84,7 @@ describe('the order of precedence', () => {
     expect(message).toContain(
       "DEVCLUSTER_RUNTIME: must be auto or docker or process, not 'dokcer'; did you mean 'docker'?",
     );
-    expect(message).toContain('--cluster: must be at most 31 small letters, digits and hyphens');
+    expect(message).toContain('--cluster: must be at most 31 lowercase letters, digits and hyphens');
     expect(message).toContain('--nodes: must be a whole number from 1 to 50');
   });
 
@@ -190,7 +190,7 @@ ports:
   marathon: 99999
 `),
     ).toEqual([
-      'devcluster.yml:2: name: must be at most 31 small letters, digits and hyphens, beginning with a letter',
+      'devcluster.yml:2: name: must be at most 31 lowercase letters, digits and hyphens, beginning with a letter',
       "devcluster.yml:3: nodez: unknown key 'nodez' (did you mean 'nodes'?)",
       `devcluster.yml:4: runtime: must be "auto" or "docker" or "process"; did you mean 'docker'?`,
       'devcluster.yml:7: nodes[0].cpus: must be a number, not "lots"',

@@ -23,14 +23,12 @@ it('what was on a node that is down is lost before Marathon knows that, and the 
   const seen = foreseeApp(web, find);
   expect(seen).toMatchObject({ tasksRunning: 1, tasksHealthy: 1 });
   expect(seen.tasks?.map(({ state }) => state)).toEqual(['TASK_UNREACHABLE', 'TASK_RUNNING']);
-  expect(causeByNode(web, undefined, find)?.sentence).toBe(
-    "waits for a new place for its task on a, which doesn't answer",
-  );
+  expect(causeByNode(web, undefined, find)?.sentence).toBe('waits for its task to be rescheduled: a is unreachable');
   const bound = app({
     ...task('10.0.0.1', 'S1'),
     localVolumes: [{ runSpecId: '/web', containerPath: 'data' }],
   } as never);
-  expect(causeByNode(bound, undefined, find)?.sentence).toBe("waits for a, which doesn't answer");
+  expect(causeByNode(bound, undefined, find)?.sentence).toBe('waits for a, which is unreachable');
   // Marathon counts tasks as healthy that Mesos can't reach.
   const gone = { ...task('10.0.0.1', 'S1'), state: 'TASK_UNREACHABLE' };
   expect(foreseeApp(app(gone, task('10.0.0.2', 'S2')), () => undefined)).toMatchObject({ tasksHealthy: 1 });

@@ -74,7 +74,7 @@ async function updateView(state: State, onChange: () => void): Promise<void> {
     else await openView(state, mounts);
     const needed = replacements.filter(({ needed }) => needed);
     await renewEarlierViews(await state.inherited, needed, path).catch((error) =>
-      log.warn("tasks from before the agent's restart may not resolve the cluster's names", {
+      log.warn("tasks from before the agent's restart may not resolve the cluster's DNS names", {
         error: messageOf(error),
       }),
     );
@@ -89,7 +89,7 @@ async function openView(state: State, mounts: readonly LaidFile[]): Promise<void
     state.view = await openFileView(mounts, state.path);
     if (state.closed) state.view.close();
   } catch (error) {
-    state.log.info("tasks can resolve the cluster's names only by asking MESOS_DNS_SERVER", {
+    state.log.info("tasks can resolve the cluster's DNS names only by asking MESOS_DNS_SERVER", {
       reason: messageOf(error),
     });
   }

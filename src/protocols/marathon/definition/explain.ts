@@ -119,7 +119,7 @@ function explain(message: string, path: string, value: unknown, accepted: readon
     case 'error.maxLength':
       return 'it is too long';
     case 'error.pattern':
-      return `${found} has characters that are not allowed: use small letters, digits and hyphens`;
+      return `${found} has characters that are not allowed: use lowercase letters, digits and hyphens`;
     case 'error.expected.date.isoformat':
       return `a time is expected, such as 2026-01-31T12:00:00.000Z, not ${found}`;
     default:
@@ -181,5 +181,5 @@ function badId(id: string): string {
     )
     .filter(Boolean);
   const meant = allowed.length > 0 ? `: write ${id.startsWith('/') ? '/' : ''}${allowed.join('/')}` : '';
-  return `between its slashes, an id has only small letters, digits, dots and hyphens, which aren't first or last${meant}`;
+  return `between its slashes, an id has only lowercase letters, digits, dots and hyphens, which aren't first or last${meant}`;
 }

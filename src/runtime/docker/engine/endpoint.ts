@@ -74,8 +74,8 @@ function parseHost(
     return { kind: 'unix', socketPath };
   }
   if (text.startsWith('ssh://'))
-    throw new DevclusterError('missing', 'DOCKER_OVER_SSH', `${from} names an engine over SSH (${text})`, {
-      hint: `devcluster only connects to sockets. Forward the engine's: ssh -nNT -L /tmp/docker.sock:/var/run/docker.sock ${sshTarget(text)} & then set DOCKER_HOST=unix:///tmp/docker.sock; or use --runtime process.`,
+    throw new DevclusterError('missing', 'DOCKER_OVER_SSH', `${from} names a Docker host over SSH (${text})`, {
+      hint: `devcluster only connects to sockets. Forward Docker's: ssh -nNT -L /tmp/docker.sock:/var/run/docker.sock ${sshTarget(text)} & then set DOCKER_HOST=unix:///tmp/docker.sock; or use --runtime process.`,
     });
   // For the `docker` command an address without a scheme means TCP, and a port without a host this machine's.
   const address = text.includes('://') ? text : `tcp://${text}`;

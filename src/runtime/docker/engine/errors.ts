@@ -7,15 +7,15 @@ const wayOut = 'or use --runtime process for a new cluster, which needs no Docke
 function howToReach(endpoint: EngineEndpoint, otherwise: string): string {
   const where = describeEndpoint(endpoint);
   if (endpoint.from === 'DOCKER_HOST')
-    return `DOCKER_HOST is ${where}. Check the engine there (docker version), correct or unset the variable, ${wayOut}`;
+    return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable, ${wayOut}`;
   if (endpoint.from.startsWith('the Docker context'))
-    return `Check the engine there (docker version), choose another one (docker context use), ${wayOut}`;
+    return `Check Docker there (docker version), choose another context (docker context use), ${wayOut}`;
   return `${otherwise}, ${wayOut}`;
 }
 
 /** Something of another origin has the name that devcluster needs. It isn't touched. */
 export function nameInUse(what: string): DevclusterError {
-  return new DevclusterError('conflict', 'NAME_IN_USE', `The engine has ${what} that doesn't belong to this cluster`, {
+  return new DevclusterError('conflict', 'NAME_IN_USE', `Docker has ${what} that doesn't belong to this cluster`, {
     hint: 'Use another name for the cluster with -c.',
   });
 }
@@ -108,7 +108,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
       );
     default:
       if (/certificate|self.signed|SSL|TLS|EPROTO/i.test(`${systemCode(error) ?? ''} ${messageOf(error)}`))
-        return new DevclusterError('missing', 'DOCKER_TLS', `The engine at ${address} refuses: ${messageOf(error)}`, {
+        return new DevclusterError('missing', 'DOCKER_TLS', `Docker at ${address} refuses: ${messageOf(error)}`, {
           hint: 'Check DOCKER_CERT_PATH and DOCKER_TLS_VERIFY, or the certificates of the Docker context.',
           cause: error,
         });
@@ -132,7 +132,7 @@ function refusal(error: unknown, status: number): unknown {
       'conflict',
       'PORT_IN_USE',
       `A port is in use: ${text}`,
-      "Run `devcluster up` again to get others, or end the program that has it; fixed ones are in the configuration's `ports`.",
+      "Run `devcluster up` again to get others, or stop the process that has it; fixed ones are in the configuration's `ports`.",
     );
   if (
     /executable file not found|: no such file or directory(: unknown)?$|exec: .*(permission denied|is a directory)/i.test(
@@ -171,7 +171,7 @@ function refusal(error: unknown, status: number): unknown {
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
     return make('missing', 'NO_DOCKER', `The Docker engine is not working: ${text}`, `Look at its log, ${wayOut}`);
   return new DevclusterError('unexpected', 'DOCKER_REFUSED', `Docker refuses: ${text}`, {
-    hint: "This is the engine's own answer; `docker info` and its log may say more.",
+    hint: "This is Docker's own answer; `docker info` and its log may say more.",
     details: { status },
     cause: error,
   });

@@ -166,7 +166,7 @@ async function warnAboutPlatforms(
   for (const [reference, pulled] of results)
     if (!samePlatform(pulled.platform, `${os}/${arch}`))
       progress.warn(
-        `${reference} is for ${pulled.platform}, but the engine's machine is ${os}/${arch}: it only runs if the engine can emulate it`,
+        `${reference} is for ${pulled.platform}, but the Docker host is ${os}/${arch}: it only runs if Docker can emulate it`,
       );
 }
 
@@ -175,7 +175,7 @@ function notHere(missing: readonly WantedImage[]): DevclusterError {
   return new DevclusterError(
     'missing',
     'IMAGES_MISSING',
-    `${names.length === 1 ? 'An image is' : 'Images are'} not on the engine's machine: ${names.join(', ')}`,
+    `${names.length === 1 ? 'An image is' : 'Images are'} not on the Docker host: ${names.join(', ')}`,
     {
       hint: 'Pull them with `devcluster images pull`, leave out --pull never, or use --engine embedded.',
       details: { missing: names },

@@ -63,14 +63,15 @@ const reasons: readonly Reason[] = [
     matches: /no matching manifest|does not match the specified platform|image operating system/i,
     code: 'WRONG_PLATFORM',
     message: ({ reference, platform, text }) =>
-      `${reference} doesn't exist for ${platform ?? "this engine's platform"}: ${text}`,
+      `${reference} doesn't exist for ${platform ?? "Docker's platform"}: ${text}`,
     hint: ({ instead }) =>
-      `Pull it for another platform that the engine can emulate (--platform linux/amd64), or use --engine embedded for this component.${instead}`,
+      `Pull it for another platform that Docker can emulate (--platform linux/amd64), or use --engine embedded for this component.${instead}`,
   },
   {
     matches: /manifest version 1|schema.?1|application\/vnd\.docker\.distribution\.manifest\.v1/i,
     code: 'IMAGE_TOO_OLD',
-    message: ({ reference, text }) => `${reference} is stored in a format that this engine no longer supports: ${text}`,
+    message: ({ reference, text }) =>
+      `${reference} is stored in a format that this version of Docker no longer supports: ${text}`,
     hint: ({ instead }) => `${configure}.${instead}`,
   },
   {
@@ -102,15 +103,15 @@ const reasons: readonly Reason[] = [
   {
     matches: /server gave HTTP response to HTTPS client/i,
     code: 'REGISTRY_INSECURE',
-    message: ({ registry, text }) => `${registry} uses HTTP without TLS, which the engine refuses: ${text}`,
-    hint: () => "Add it to 'insecure-registries' of the engine's daemon.json.",
+    message: ({ registry, text }) => `${registry} uses HTTP without TLS, which Docker refuses: ${text}`,
+    hint: () => "Add it to 'insecure-registries' of Docker's daemon.json.",
   },
   {
     matches: /x509|certificate/i,
     code: 'REGISTRY_TLS',
-    message: ({ registry, text }) => `The engine does not trust ${registry}: ${text}`,
+    message: ({ registry, text }) => `Docker does not trust ${registry}: ${text}`,
     hint: () =>
-      "Put the registry's CA certificate into /etc/docker/certs.d on the engine's machine; for a proxy that inspects TLS, add its CA too.",
+      "Put the registry's CA certificate into /etc/docker/certs.d on the Docker host; for a proxy that inspects TLS, add its CA too.",
   },
   {
     matches: /unexpected (HTTP )?status.*\b50\d\b/i,
@@ -123,9 +124,9 @@ const reasons: readonly Reason[] = [
     matches:
       /no such host|connection refused|network is unreachable|no route to host|timeout|dial tcp|proxyconnect|EOF|connection reset/i,
     code: 'REGISTRY_UNREACHABLE',
-    message: ({ registry, text }) => `The engine can't reach ${registry}: ${text}`,
+    message: ({ registry, text }) => `Docker can't reach ${registry}: ${text}`,
     hint: () =>
-      "Check the network and the engine's proxy settings (docker info). Without a registry, --engine embedded works.",
+      "Check the network and Docker's proxy settings (docker info). Without a registry, --engine embedded works.",
   },
 ];
 
@@ -147,7 +148,7 @@ export function explainPull(text: string, request: PullRequest): DevclusterError
       hint: 'For instance: zookeeper:3.9 or registry.example.com:5000/team/zookeeper:3.9.',
     });
   return new DevclusterError('missing', 'PULL_FAILED', `${reference} can't be pulled: ${text}`, {
-    hint: "This is the engine's own message; its log may have details.",
+    hint: "This is Docker's own message; its log may have details.",
     details,
   });
 }

@@ -68,7 +68,7 @@ export async function pullImage(docker: Docker, options: PullOptions): Promise<P
   // Newer engines keep several platforms under one name, and return their own by default.
   if (pulled && platform !== undefined && !samePlatform(pulled.platform, platform))
     pulled = (await findImage(docker, reference, platform)) ?? pulled;
-  if (!pulled) throw explainPull("the engine reported success, but doesn't have the image", request);
+  if (!pulled) throw explainPull("Docker reported success, but doesn't have the image", request);
   if (platform !== undefined && !samePlatform(pulled.platform, platform))
     throw new DevclusterError('missing', 'WRONG_PLATFORM', `${reference} is for ${pulled.platform}, not ${platform}`, {
       hint: 'Leave out --platform to use this one, or choose another image.',

@@ -109,7 +109,7 @@ export async function openPorts(docker: Docker, spec: ContainerSpec): Promise<vo
       'PORT_IN_USE',
       `Ports of the cluster can't be opened: ${services.join('; ')}`,
       {
-        hint: "End the programs that use them, then run `devcluster up`. Or `devcluster down --keep-data` and `devcluster up` get other ports, and keep the cluster's data.",
+        hint: "Stop the processes that use them, then run `devcluster up`. Or `devcluster down --keep-data` and `devcluster up` get other ports, and keep the cluster's data.",
       },
     );
 }
