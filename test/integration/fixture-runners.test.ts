@@ -137,7 +137,7 @@ describe('vitest', () => {
     });
     expect(output).toContain("devcluster: options: node: unknown key 'node' (did you mean 'nodes'?)");
     for (const line of [5, 8, 11, 15]) expect(output).toMatch(new RegExp(`\\n ❯ wrong\\.test\\.mjs:${line}:`));
-    expect(output).toContain("end it with `cluster.marathon.removeApp('/crash', { force: true })`");
+    expect(output).toContain("stop it with `cluster.marathon.patchApp('/crash', { instances: 0 }, { force: true })`");
     expect(output).toContain('Caused by: TypeError: my bug');
     expect(output).toContain("at last: App '/wbe' does not exist\nHint: See cluster.marathon.apps().\n ❯");
     expect(output).toContain('devcluster: no report: the cluster was stopped');
