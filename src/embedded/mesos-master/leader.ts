@@ -315,6 +315,7 @@ export function closeLeader(leader: Leader): void {
   if (leader.allocation) clearImmediate(leader.allocation);
   for (const { stream, stopHeartbeat } of [...frameworks.values(), ...agents.values(), ...operators]) {
     stopHeartbeat();
+    // As in a crash: after a stream that ends properly, Singularity doesn't look for another master.
     stream.abort();
   }
 }

@@ -13,8 +13,9 @@ type Scope = 'all' | 'group';
 
 /**
  * The processes of a run of tests: the command of `devcluster run`, workers of test runners, and all of their
- * descendants. They are found by the variable with the address of their cluster. Nodes and reapers that they have
- * started are left out, so that their own clusters are kept or removed properly.
+ * descendants. They are found by the variable with the address of their cluster, since a recorded pid might belong to
+ * another process by then. Nodes and reapers that they have started are left out, so that their own clusters are
+ * kept or removed properly.
  * @param ownerId of the run's owner
  * @param known are included with their descendants, even if their variables can't be read
  * @param scope `group`: only those in the process group of this process
