@@ -1,11 +1,11 @@
-name: A server differs from the real one
-description: The embedded ZooKeeper, Mesos, Marathon or Mesos-DNS answers otherwise than the real program
+name: A server differs from upstream
+description: The embedded ZooKeeper, Mesos, Marathon or Mesos-DNS answers otherwise than the upstream program
 labels: [compatibility]
 body:
   - type: input
     id: real
     attributes:
-      label: Which real program and version do you compare with?
+      label: Which upstream program and version do you compare with?
     validations:
       required: true
   - type: textarea
@@ -17,6 +17,6 @@ body:
   - type: textarea
     id: answers
     attributes:
-      label: What the real one answers, and what devcluster answers
+      label: What upstream answers, and what devcluster answers
     validations:
       required: true
