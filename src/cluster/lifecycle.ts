@@ -6,8 +6,7 @@ import { settleAll } from '../support/settle.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
 import { withClusterLock } from './lock.ts';
 import { findNode, findParts } from './parts.ts';
-import { holdTimeout } from './readiness/deadline.ts';
-import { startAndWait, timeLimit, type WaitOptions } from './readiness/wait.ts';
+import { startAndWait, timeLimit } from './readiness/wait.ts';
 import { type PlannedRecord, refuseOthersFolder } from './record.ts';
 import { repair } from './repair.ts';
 import { stopFirstRelease, stopNodes } from './stop-nodes.ts';
@@ -37,7 +36,7 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'start', options, async (found) => {
-    const cluster = withTimeout(await repair(context, found), options);
+    const cluster = await repair(context, found);
     const statuses = await cluster.runtime.inspect(cluster.record.plan);
     const wider = await withFirstRelease(context, cluster, statuses, options);
     await startParts(context, cluster, wider, wider === options ? statuses : undefined);
@@ -47,7 +46,7 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'restart', options, async (found) => {
-    const cluster = withTimeout(await repair(context, found), options);
+    const cluster = await repair(context, found);
     const statuses = await cluster.runtime.inspect(cluster.record.plan);
     const wider = await withFirstRelease(context, cluster, statuses, options);
     await healNodes(cluster, statuses, wider);
@@ -60,12 +59,6 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
     }
     return inPhase(cluster.record, 'up', options);
   });
-}
-
-type TimedCluster = OpenCluster & Pick<WaitOptions, 'deadline'>;
-
-function withTimeout(cluster: OpenCluster, { timeoutSeconds }: LifecycleOptions): TimedCluster {
-  return { ...cluster, ...holdTimeout(cluster.runtime, timeoutSeconds) };
 }
 
 /** Widens the options to the whole cluster if all of its nodes had to be stopped for a start of any. */
@@ -156,7 +149,7 @@ async function stopParts(
 /** @param known the units' present state; asking for it takes seconds if a node hangs */
 async function startParts(
   context: ClusterContext,
-  { record, runtime, deadline }: TimedCluster,
+  { record, runtime }: OpenCluster,
   options: LifecycleOptions,
   known?: readonly UnitStatus[],
 ): Promise<void> {
@@ -175,18 +168,18 @@ async function startParts(
       nodes: parts.map(({ node }) => node),
       only: components.length > 0 ? components : undefined,
       timeoutSeconds: options.timeoutSeconds ?? timeLimit(config, plan),
-      deadline,
+      isRealTime: options.timeoutSeconds !== undefined,
       serviceTimeoutSeconds: config.timeouts.service,
       progress: context.progress,
       signal: context.signal,
       probe: context.probe,
     },
-    async () => {
+    async (timed) => {
       const whole = parts.flatMap(({ node, component }) => (component ? [] : [node]));
       await settleAll([
-        doWork(runtime, plan, findWork(whole, statuses), { signal: context.signal }),
+        doWork(timed, plan, findWork(whole, statuses), { signal: context.signal }),
         ...parts.map(async ({ node, component }) => {
-          if (component) await runtime.startService(plan, node, component);
+          if (component) await timed.startService(plan, node, component);
         }),
       ]);
     },

@@ -73,8 +73,8 @@ export async function renewNodes(
     const node = nodeOf(plan, unit);
     const [step] = progress.steps([title]);
     await runtime.stop(plan, node, unit);
-    await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async () => {
-      await settleAll([doWork(runtime, plan, down, { signal }), runtime.start(plan, unit)]);
+    await startAndWait({ ...options, nodes: [node], progress: withoutSteps(progress) }, async (timed) => {
+      await settleAll([doWork(timed, plan, down, { signal }), runtime.start(plan, unit)]);
     });
     down = [];
     step?.done();

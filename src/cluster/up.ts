@@ -20,7 +20,6 @@ import { keptOn } from './kept-on.ts';
 import { withClusterLock } from './lock.ts';
 import { reportMissing, reportMove } from './missing-parts.ts';
 import { type ClusterOwner, refuseOtherOwner } from './owner.ts';
-import { holdTimeout } from './readiness/deadline.ts';
 import { breakDown, breakdownLines, momentsOf } from './readiness/start-up.ts';
 import type { Leaders } from './readiness/state.ts';
 import { startAndWait, timeLimit } from './readiness/wait.ts';
@@ -163,14 +162,15 @@ async function planAndStart(
 
   const { givenTimeout } = options.loaded;
   const waiting = {
-    ...holdTimeout(runtime, givenTimeout),
+    runtime,
     plan,
     timeoutSeconds: givenTimeout ?? timeLimit(config, plan),
+    isRealTime: givenTimeout !== undefined,
     serviceTimeoutSeconds: config.timeouts.service,
     signal,
     probe: context.probe,
   };
-  const statuses = await inspectOrStop(context, waiting.runtime, known?.plan, plan);
+  const statuses = await inspectOrStop(context, runtime, known?.plan, plan);
   const work = findWork(plan.nodes, statuses);
   const { renewals, newer } = findRenewals(plan, statuses, outdated);
   const later = outdated.filter((id) => newer.includes(id));
@@ -182,7 +182,7 @@ async function planAndStart(
   });
   const { leaders, checks } = await startAndWait(
     { ...waiting, nodes: plan.nodes, progress: work.length > 0 ? progress : withoutSteps(progress) },
-    () => start(context, waiting.runtime, plan, left, times),
+    (timed) => start(context, timed, plan, left, times),
   );
   trace('ready');
   if (work.length > 0) {

@@ -2,32 +2,25 @@ import type { NodePlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
-import type { WaitOptions } from './wait.ts';
 
 /**
- * Makes a timeout that the user gave hold from now on: in real time, for all waits together, and for requests to nodes
- * that hang. Starts of units are still awaited, since whoever cleans up after a failure must find them.
- * @param seconds undefined for the default, which is longer on a busy machine
+ * Makes the timeout of a start hold from now on: in real time, and for requests to nodes that hang. Starts of units are
+ * still awaited, since whoever cleans up after a failure must find them.
  */
-export function holdTimeout(runtime: Runtime, seconds: number | undefined): Pick<WaitOptions, 'runtime' | 'deadline'> {
-  if (seconds === undefined) return { runtime };
+export function holdTimeout(runtime: Runtime, seconds: number): { runtime: Runtime; deadline: number } {
   const deadline = performance.now() + seconds * 1000;
-  const inTime = async (node: NodePlan, what: string, request: () => Promise<void>) => {
+  const inTime = (node: NodePlan, what: string, request: () => Promise<void>) => {
     const late = () =>
       new DevclusterError('timeout', 'NOT_READY', `${node.name} did not ${what} within the timeout of ${seconds} s`, {
         hint: 'Give it longer with --timeout. `devcluster status` shows what runs now, and `devcluster start` starts the rest.',
         details: { service: node.name, reason: `it did not ${what} in time`, pending: [], log: [] },
       });
-    if (performance.now() >= deadline + graceMs) throw late();
     return byDeadline(request(), deadline + graceMs, late);
   };
   return {
     deadline,
     runtime: {
       ...runtime,
-      stop: (plan, node, unit) => inTime(node, 'stop', () => runtime.stop(plan, node, unit)),
-      stopService: (plan, node, component) =>
-        inTime(node, `stop ${component}`, () => runtime.stopService(plan, node, component)),
       startService: (plan, node, component) =>
         inTime(node, `start ${component}`, () => runtime.startService(plan, node, component)),
       resume: (plan, node) => inTime(node, 'resume', () => runtime.resume(plan, node)),

@@ -9,12 +9,15 @@ import { byDeadline } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { settleAll } from '../../support/settle.ts';
 import { findFullDisk } from '../full-disk.ts';
+import { holdTimeout } from './deadline.ts';
 import { awaitReady } from './readiness.ts';
 import { signOf, withoutNoise } from './signs.ts';
 import type { ReadinessFailure, ReadinessOptions, ReadinessResult } from './state.ts';
 
 export interface WaitOptions extends Omit<ReadinessOptions, 'eventsOnlyMs' | 'contention'> {
   runtime: Runtime;
+  /** For a timeout that the user gave; the default is longer on a busy machine. */
+  isRealTime?: boolean;
 }
 
 /** How many of the last log lines of the service at fault an error shows. */
@@ -35,13 +38,14 @@ export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): numbe
 
 /**
  * Runs `start` while watching the units, and resolves when their services are ready. `start` must not stop a unit: its
- * end would count as a failure.
+ * end would count as a failure. The timeout begins now, and also limits requests to the runtime that `start` gets.
  * @throws DevclusterError naming the service at fault, with its last log lines; the signal's reason
  */
 export async function startAndWait(
-  options: WaitOptions,
-  start: () => Promise<void>,
+  given: WaitOptions,
+  start: (runtime: Runtime) => Promise<void>,
 ): Promise<Extract<ReadinessResult, { ready: true }>> {
+  const options = given.isRealTime ? { ...given, ...holdTimeout(given.runtime, given.timeoutSeconds) } : given;
   const { runtime, plan, signal } = options;
   const stopWaiting = new AbortController();
   const readiness = awaitReady({
@@ -52,7 +56,7 @@ export async function startAndWait(
     eventsOnlyMs: runtime.kind === 'process' ? 500 : plan.engine === 'embedded' ? 5_000 : 0,
   });
   runtime.watch(plan, readiness.event, stopWaiting.signal);
-  const starting = settleAll([start(), Promise.resolve(runtime.openPorts?.(plan))]).then(() => {});
+  const starting = settleAll([start(runtime), Promise.resolve(runtime.openPorts?.(plan))]).then(() => {});
   readiness.starting(starting);
   try {
     // A failed start ends the wait, and a failed service ends it before everything was started.

@@ -784,14 +784,27 @@ describe('a timeout that the user gave', () => {
     }
   });
 
-  it('holds for `start` and `restart` when a node hangs', async () => {
+  it('holds for `start` when a node hangs', async () => {
     await bringUp();
     const options = { part: 'node-1/marathon', timeoutSeconds: 0.01, wait: false };
     runtime.startService = () => new Promise(() => {});
     await expect(start(context, 'test', options)).rejects.toMatchObject({ code: 'NOT_READY' });
-    runtime.stopService = () => new Promise(() => {});
-    await expect(restart(context, 'test', options)).rejects.toThrow(
-      'node-1 did not stop marathon within the timeout of 0.01 s',
-    );
+  });
+
+  it.each([
+    ['restart', () => restart(context, 'test', { timeoutSeconds: 30, wait: false })],
+    ['an `up` that restarts the nodes', () => bringUp({ timing: 'production', 'timeouts.up': 30 })],
+  ])('does not count the time for which %s stops them', async (_, command) => {
+    await bringUp();
+    const now = performance.now.bind(performance);
+    let skippedMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+    const { stop: stopNode } = runtime;
+    runtime.stop = (...given) => {
+      skippedMs += 60_000;
+      return stopNode(...given);
+    };
+    await command().finally(() => clock.mockRestore());
+    expect([...runtime.units.values()]).toEqual(['running', 'running', 'running']);
   });
 });
