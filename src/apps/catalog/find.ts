@@ -14,6 +14,11 @@ export async function entryNames(): Promise<string[]> {
   return (await readdir(ownFolder())).sort();
 }
 
+/** Whether an entry comes with devcluster. */
+export function isBuiltIn({ name, folder }: Pick<CatalogEntry, 'name' | 'folder'>): boolean {
+  return folder === join(ownFolder(), name);
+}
+
 /** Where to look for an entry. */
 export interface Finding {
   /** The base of relative paths. */

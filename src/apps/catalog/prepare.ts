@@ -1,5 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { keptDefaults } from '../../migrations/catalog-options.ts';
 import { whyNotFree } from '../../runtime/places/free-port.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -9,6 +10,7 @@ import { type RenderedDefinitions, renderDefinitions } from '../definitions/rend
 import { renderStrings } from '../definitions/template.ts';
 import { namesPathIn } from '../source/named-paths.ts';
 import type { CatalogEntry } from './entry.ts';
+import { isBuiltIn } from './find.ts';
 import { catalogLabels, entryId, hostOf, installedAs } from './installed.ts';
 import { type Options, readOptions } from './options.ts';
 import type { EntryPlace } from './place.ts';
@@ -65,7 +67,9 @@ export async function prepareEntry(
         notes.push(`${id} has the port ${port}, since another program has the usual one.`),
       ),
     );
-  const rendered = await render(entry, place, { name, programs, set });
+  const installed = place.apps.find((app) => app.id === id);
+  const options = isBuiltIn(entry) ? { ...entry.options, ...keptDefaults(entry.name, installed, set) } : entry.options;
+  const rendered = await render({ ...entry, options }, place, { name, programs, set });
   const definitions = named(rendered, id, entry);
   return { id, definitions, isNew: before === undefined, mem: memoryOf(definitions), notes };
 }

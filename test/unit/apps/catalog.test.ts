@@ -302,3 +302,22 @@ it('postgres has its data at the top of its volume, in a folder that no version 
   expect(env?.PGDATA).not.toContain('/var/lib/postgresql');
   expect(container?.volumes).toContainEqual({ containerPath: env?.PGDATA, hostPath: 'data', mode: 'RW' });
 });
+
+describe("minio that was added with MinIO's own image", () => {
+  const added = (settings: string[]) => deployed('minio', place(), { settings });
+  const again = (app: AppInfo, settings: string[] = []) => deployed('minio', place({ apps: [app] }), { settings });
+  const withImage = (app: AppInfo, image: string) =>
+    ({ ...app, container: { ...app.container, docker: { ...app.container?.docker, image } } }) as AppInfo;
+
+  it.each([[[]], [['version=RELEASE.2024']]])('stays as it is when it is added again (%j)', async (settings) => {
+    const app = withImage(await added(settings), 'minio/minio:RELEASE.2024');
+    expect(await again(app)).toEqual(app);
+  });
+
+  it('gets the image or the version that the user sets', async () => {
+    const fresh = await added([]);
+    const app = withImage(fresh, 'minio/minio:RELEASE.2024');
+    expect((await again(app, ['image=pgsty/minio'])).container).toEqual(fresh.container);
+    expect((await again(app, ['version=RELEASE.2025'])).container?.docker?.image).toBe('minio/minio:RELEASE.2025');
+  });
+});
