@@ -10,7 +10,7 @@ import type { Journal } from './journal.ts';
 import type { MasterLink } from './master/link.ts';
 import type { StatusUpdates } from './master/updates.ts';
 import type { RunningCommand } from './processes/commands.ts';
-import type { AgentExecutor, AgentTask } from './records.ts';
+import type { AgentExecutor, AgentRecords, AgentTask } from './records.ts';
 import type { SandboxGc } from './sandbox/gc.ts';
 import type { OutputBudget } from './sandbox/output-budget.ts';
 import { type AgentEnvironment, pidOf, taskPath } from './tasks/environment.ts';
@@ -126,4 +126,9 @@ export function environmentOf(agent: Agent): AgentEnvironment {
     libmesos: process.env.MESOS_NATIVE_JAVA_LIBRARY,
     extra: flags.executorEnvironment,
   };
+}
+
+/** Undefined before its first registration. The journal lacks the resources that are measured at each start. */
+export function registeredInfo({ journal: { records }, resources }: Agent): AgentRecords['agent'] {
+  return records.agent && { ...records.agent, resources: [...resources] };
 }

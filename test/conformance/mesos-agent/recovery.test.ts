@@ -165,6 +165,16 @@ describe('an agent that restarts', () => {
     );
     await startOwn({ resources: 'cpus:8;mem:2048;disk:4096;ports:[31000-31019]', reconfiguration_policy: 'additive' });
   });
+
+  test('accepts less of a resource that it had only measured', async () => {
+    const resources = 'cpus:1;mem:2048';
+    const first = await startOwn({ resources });
+    const { agent } = await master.registered(1);
+    expect(agent.resources).toContainEqual(expect.objectContaining({ name: 'disk' }));
+    await first.service.stop();
+    await startOwn({ resources: `${resources};disk:1`, reconfiguration_policy: 'additive' });
+    expect((await master.registered(2)).agent.id).toBeDefined();
+  });
 });
 
 test('processes of unknown tasks are ended', async () => {

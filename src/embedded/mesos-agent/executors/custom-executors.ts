@@ -3,7 +3,7 @@ import type { RecordStream } from '../../../protocols/mesos/record-stream.ts';
 import type { ExecutorCallSubscribe, ExecutorEvent, KillPolicy, TaskStatus } from '../../../protocols/mesos/types.ts';
 import { uuidProblem } from '../../../protocols/mesos/uuid.ts';
 import { defined } from '../../../support/defined.ts';
-import type { Agent, ExecutorRun } from '../agent.ts';
+import { type Agent, type ExecutorRun, registeredInfo } from '../agent.ts';
 import { type AgentExecutor, type AgentTask, isDone } from '../records.ts';
 import { containerStatusOf } from '../tasks/infos.ts';
 import { graceOf } from '../tasks/lifecycle.ts';
@@ -116,7 +116,7 @@ export function subscribe(
     subscribed: {
       executor_info: executor.info,
       framework_info: records.frameworks.get(executor.frameworkId)!.info,
-      agent_info: records.agent!,
+      agent_info: registeredInfo(agent)!,
       container_id: { value: executor.containerId },
     },
   });

@@ -4,7 +4,7 @@ import { maxReadBytes } from '../../../protocols/mesos/files.ts';
 import { type AgentCall, type AgentCallType, type ExecutorInfo, isTerminal } from '../../../protocols/mesos/types.ts';
 import { versionInfo } from '../../../protocols/mesos/version-info.ts';
 import { type HttpAnswer, HttpError, type HttpRequest, type handled } from '../../../support/http-server.ts';
-import type { Agent } from '../agent.ts';
+import { type Agent, registeredInfo } from '../agent.ts';
 import { type AgentExecutor, type AgentFramework, type AgentRecords, type AgentTask, stateOf } from '../records.ts';
 import { containerViews } from './container-views.ts';
 import { type Files, FilesError } from './files.ts';
@@ -70,7 +70,7 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
   GET_LOGGING_LEVEL: () => ({ level: 0 }),
   GET_OPERATIONS: () => ({}),
   GET_RESOURCE_PROVIDERS: () => ({}),
-  GET_AGENT: (_call, { agent }) => ({ agent_info: agent.journal.records.agent }),
+  GET_AGENT: (_call, { agent }) => ({ agent_info: registeredInfo(agent) }),
   GET_FRAMEWORKS: (_call, { agent }) => frameworks(agent.journal.records),
   GET_EXECUTORS: (_call, { agent }) => executors(agent.journal.records),
   GET_TASKS: (_call, { agent }) => tasks(agent.journal.records),

@@ -72,13 +72,22 @@ function describe({ hostname, attributes, domain }: AgentFlags, resources: reado
   return { hostname, resources: [...resources], attributes, ...(domain ? { domain } : {}) };
 }
 
+/**
+ * The resources that the next start is compared with. Those that were measured to complete `--resources` are left out:
+ * they vary with the machine, the user may name smaller ones later, and releases up to 7d0d0a0 don't add them.
+ */
+function configuredOf({ resources: given }: AgentFlags, resources: readonly Resource[]): Resource[] {
+  const measured = given ? ['cpus', 'mem', 'disk'].filter((name) => !given.names.includes(name)) : [];
+  return resources.filter(({ name }) => !measured.includes(name));
+}
+
 /** Stores the agent's id from the master. @returns why that failed */
 function takeId(agent: Agent, id: string): string | undefined {
   const { context, flags, journal } = agent;
   const known = journal.records.agent;
   if (known && known.id.value !== id)
     return `the master knows this agent by another id: ${id} instead of ${known.id.value}`;
-  const info = { ...agentInfo(agent), id: { value: id } };
+  const info = { ...agentInfo(agent), resources: configuredOf(flags, agent.resources), id: { value: id } };
   if (JSON.stringify(known) !== JSON.stringify(info)) journal.record({ k: 'agent', info });
   linkLatest(flags.workDir, id).catch((error) => context.log.warn('no link to the latest agent', { error }));
   context.log.info('registered', { agent: id });
@@ -91,7 +100,8 @@ export function refuseIncompatible(
   old: AgentInfo | undefined,
   resources: readonly Resource[],
 ): void {
-  const refusal = old && refuseChange(old, describe(flags, refineAll(resources)), flags.reconfigurationPolicy);
+  const now = describe(flags, refineAll(configuredOf(flags, resources)));
+  const refusal = old && refuseChange(old, now, flags.reconfigurationPolicy);
   if (refusal !== undefined)
     throw new FlagError(
       `Incompatible agent info detected: ${refusal}. Reconfiguration policy '${flags.reconfigurationPolicy}' does not permit it; to start as a new agent, remove '${join(flags.workDir, 'meta')}' (running tasks are lost)`,
