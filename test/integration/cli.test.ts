@@ -52,6 +52,7 @@ describe('before there is a cluster', () => {
     expect(failure(await place.run('delete', '--json')).hint).toBe(
       `Here that is \`${bin} down\` (the cluster) or \`${bin} remove\`.`,
     );
+    expect((await run('catalog', 'show', 'postgres')).stdout).toContain(`eval "$(${bin} -c shop env)"`);
     expect((await run('completion', 'fish')).stdout).not.toContain(bin);
     await rm(file);
   });

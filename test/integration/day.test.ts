@@ -143,6 +143,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     expect((await note(runIn(project, ['secret', 'set', 'PIPED'], `${piped}\n`))).code).toBe(0);
     await write('.env', 'OTHER="x y"\nTOKEN=abc\n');
     expect(await json('secret', 'import', '.env')).toEqual({ imported: ['OTHER', 'TOKEN'] });
+    expect(await json('secret', 'list')).toContainEqual(expect.objectContaining({ from: 'devcluster secret' }));
     expect((await json<{ name: string }[]>('secret', 'list')).map(({ name }) => name)).toEqual([
       'DB_PASSWORD',
       'OTHER',

@@ -70,6 +70,7 @@ describe('`run`', () => {
     expect(code).toBe(7);
     expect(stderr).toContain("warning: the report can't be written: ENOTDIR");
     expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
+    expect(stderr).toContain(`remove it: ${bin} down -c kept`);
     expect(stderr).not.toMatch(/^\s+at /m);
     expect(removed.stderr).toContain("Removing the cluster 'kept'");
   });

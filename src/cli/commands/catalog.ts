@@ -1,5 +1,5 @@
 import type { CatalogEntry } from '../../apps/catalog/entry.ts';
-import { entryNames, withEntry } from '../../apps/catalog/find.ts';
+import { entryNames, isBuiltIn, withEntry } from '../../apps/catalog/find.ts';
 import {
   catalogGroup,
   entryId,
@@ -19,6 +19,7 @@ import { announceLosses } from '../../operations/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
+import { asTyped } from '../command-name.ts';
 import type { Context } from '../commands.ts';
 import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
@@ -46,7 +47,8 @@ async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: 
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options)] : [];
-  const text = formatPage(page || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
+  const shown = isBuiltIn({ name: entry.name, folder }) ? asTyped([page]) : page;
+  const text = formatPage(shown || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
   output.result({ ...entry, folder, page }, [text, ...lines].join('\n'));
   return exitCodes.ok;
 }

@@ -19,6 +19,7 @@ import { defaultArtifacts, runVariable } from '../../operations/temporary/test-r
 import { pastProxy } from '../../runtime/past-proxy.ts';
 import { DevclusterError, exitCodes, messageOf } from '../../support/errors.ts';
 import { isCtrlC, startCommand } from '../child-command.ts';
+import { commandName } from '../command-name.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
 import { settingValues } from '../setting-options.ts';
@@ -97,13 +98,13 @@ async function executeTests(context: RunContext, cluster: OpenCluster, variables
 async function report(context: RunContext, { record, runtime }: OpenCluster, startedAt: number): Promise<void> {
   const { env, progress, options } = context;
   const test = { file: 'devcluster-run', name: basename(context.arguments.command[0] ?? ''), startedAt };
-  const subject = { record, runtime, env, group: '/', isOwn: () => true, calls: [] };
+  const program = commandName({ program: process.argv[1] ?? '', cwd: context.cwd, env });
+  const subject = { record, runtime, env, program, group: '/', isOwn: () => true, calls: [] };
   try {
     const summary = await saveFailure(subject, test, options.artifacts ?? defaultArtifacts, (text) =>
       progress.warn(text),
     );
-    // Commands are shown here as the user has typed this one.
-    progress.note(summary.replaceAll('npx devcluster', 'devcluster'));
+    progress.note(summary);
   } catch (error) {
     progress.warn(`The failure can't be reported: ${messageOf(error)}`);
   }

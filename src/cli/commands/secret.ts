@@ -94,7 +94,8 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
 
 function from(sources: SecretSources['sources'], name: string): string {
   const source = sources[name];
-  return source ? describeSource(source) : 'devcluster secret';
+  // Programs read this value, and the build adapts no literal that has a tag.
+  return source ? describeSource(source) : String.raw`devcluster secret`;
 }
 
 async function remove(

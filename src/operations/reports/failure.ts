@@ -58,14 +58,14 @@ export function collectFailure(subject: ReportSubject, test: FailedTest): Promis
  * @returns text for the test's output
  */
 export async function concludeFailure(
-  { record, env }: ReportSubject,
+  { record, env, program }: ReportSubject,
   test: FailedTest,
   { summary, output }: Report,
   saved: string,
 ): Promise<string> {
   const head = `devcluster: the cluster '${record.name}' when ${test.name ? `'${test.name}'` : 'a test'} failed`;
   const lines = [...lastOutput(output, test.startedAt), saved].map((line) => `  ${line}`);
-  const kept = keepsFailed(env) ? await keepCluster(record.name, env) : [];
+  const kept = keepsFailed(env) ? await keepCluster(record.name, env, program) : [];
   return terminalText([head, ...summary, ...lines, ...kept].join('\n'), false);
 }
 

@@ -19,6 +19,8 @@ import { readTaskOutput, type TaskOutput } from './task-output.ts';
 export interface ReportSubject extends OpenCluster {
   /** The variables that the cluster was started with. */
   env: Variables;
+  /** What to type to run devcluster. Default: `npx devcluster`. */
+  program?: string;
   /** The group whose tasks' output is included, besides that of the own apps. */
   group: string;
   /** Whether an app is included; those of other workers aren't. */

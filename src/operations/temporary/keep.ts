@@ -11,9 +11,10 @@ export function keepsFailed(env: Variables = process.env): boolean {
 
 /**
  * Takes a cluster from its owner, with which it would be removed.
+ * @param program what to type to run devcluster
  * @returns how to open and remove it
  */
-export async function keepCluster(name: string, env: Variables): Promise<string[]> {
+export async function keepCluster(name: string, env: Variables, program = 'npx devcluster'): Promise<string[]> {
   const { signal } = new AbortController();
   const { records } = createClusterContext({ env, progress: silentProgress, signal });
   await withClusterLock(records.paths, name, { doing: 'a failed test', wait: true }, async () => {
@@ -25,7 +26,7 @@ export async function keepCluster(name: string, env: Variables): Promise<string[
   const { XDG_STATE_HOME: home } = env;
   const place = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${shellWord(home ?? '')} `;
   return [
-    `  it stays; open it:   ${place}npx devcluster open -c ${name}`,
-    `            remove it: ${place}npx devcluster down -c ${name}`,
+    `  it stays; open it:   ${place}${program} open -c ${name}`,
+    `            remove it: ${place}${program} down -c ${name}`,
   ];
 }
