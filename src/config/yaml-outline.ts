@@ -14,8 +14,8 @@ export interface OutlineEntry {
 }
 
 const documentMarker = /(?:^|\n)(?:---|\.\.\.)(?=\s|$)/;
-/** The first line that is neither empty, a comment nor a directive. */
-const firstLine = /^([ \t]*)([^\s#%].*)/m;
+/** The first line that is neither empty, a comment nor a directive. Unlike JavaScript, YAML ends no line at U+2028. */
+const firstLine = /(?<![^\n])([ \t]*)([^\s#%][^\n]*)/;
 const simpleKey = /^(["']?)([^\s"'&*!?<{[\\][^"'\\]{0,1024}?)\1[ \t]{0,80}:(?:\s|$)/;
 const alias = /(?:^|[\s,[{])\*\S/;
 
@@ -31,7 +31,8 @@ export function* outlineYaml(text: string, wanted: readonly string[]): Generator
     for (const [word] of entry.matchAll(words)) mentioned.add(word);
     return mentioned;
   };
-  for (const document of text.split(documentMarker)) {
+  // Each document may have a byte order mark, as when files were concatenated.
+  for (const document of text.replaceAll('\n\ufeff', '\n').split(documentMarker)) {
     const first = firstLine.exec(document);
     if (!first) continue;
     const [, indent = '', line = ''] = first;

@@ -103,6 +103,8 @@ describe('large YAML', () => {
     '? id\n: /a\ncmd: x\n',
     'apps:\n- id: /a\n  cmd: x\n',
     'groups: []\nid: /g\n',
+    '# copied\u2028text\nid: /a\ncmd: x\n',
+    'id: /a\ncmd: x\n...\n\ufeffid: /b\ncmd: x\n',
   ])('that defines apps is read like a small file: %j', async (text) => {
     const [small] = await read(await save('app.yml', text));
     expect(await read(await save('app.yml', `${text}# ${'x'.repeat(largeYaml)}\n`))).toEqual([small]);
