@@ -41,8 +41,9 @@ export function commandLinesWith(
   target?: { name: string; commands: readonly string[] },
 ): Tag {
   const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|(?:${commands.join('|')})(?![\\w-]))`, 'g');
-  const namesCluster = /^[^`\n]* -c /;
-  const namesPlace = /^[^`\n]* (-c|--target) /;
+  // After `--`, options belong to another program.
+  const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
+  const namesPlace = /^(?:(?! -- )[^`\n])* (-c|--target) /;
   return (literals, ...values) => {
     const text = joined(literals, ...values);
     const withoutValues = joined(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));

@@ -63,3 +63,11 @@ it('values in a text stay as they are, whatever they look like', () => {
     'It said: Run `devcluster up`. See npx devcluster -c shop logs, not devcluster 0.1.0.',
   );
 });
+
+it("another program's -c names no cluster and no target", () => {
+  const line = ['devcluster job run -- sh -c ls'];
+  expect(commandLinesWith('devcluster', ['job'], 'shop')(line)).toBe('devcluster -c shop job run -- sh -c ls');
+  expect(commandLinesWith('devcluster', ['job'], undefined, { name: 'shared', commands: ['job'] })(line)).toBe(
+    'devcluster job --target shared run -- sh -c ls',
+  );
+});
