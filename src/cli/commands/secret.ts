@@ -94,7 +94,7 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
 
 function from(sources: SecretSources['sources'], name: string): string {
   const source = sources[name];
-  // Programs read this value, and the build adapts no literal that has a tag.
+  // biome-ignore lint/complexity/noUselessStringRaw: programs read this value, and the build adapts no tagged literal
   return source ? describeSource(source) : String.raw`devcluster secret`;
 }
 
