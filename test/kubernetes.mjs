@@ -1,5 +1,6 @@
-// npm run test:kubernetes: lets a real Kubernetes API judge what `generate kubernetes` writes, and records its judgement for
-// `npm test`. Starts only etcd and kube-apiserver, as the current user on loopback ports.
+// npm run test:kubernetes: tests `generate kubernetes` against the real thing; CONTRIBUTING.md says what each part needs.
+// 1. An API server judges the manifests of many definitions, and its judgement is recorded for `npm test`.
+// 2. The differential test runs apps on devcluster in Docker and on the cluster of KUBECONFIG.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,14 +8,26 @@ import { findProgram } from './support/find-program.mjs';
 
 const found = findProgram('kube-apiserver');
 const programs = process.env.DEVCLUSTER_KUBERNETES ?? (found && dirname(found));
-if (!programs || !['etcd', 'kube-apiserver'].every((name) => existsSync(join(programs, name)))) {
-  console.error(`etcd and kube-apiserver are needed: put their folder into the PATH or DEVCLUSTER_KUBERNETES. For instance:
+
+const parts = [
+  {
+    isPossible: programs && ['etcd', 'kube-apiserver'].every((name) => existsSync(join(programs, name))),
+    needs: `The API server's judgement needs etcd and kube-apiserver in the PATH or DEVCLUSTER_KUBERNETES. For instance:
   micromamba create -p ~/kubernetes -c conda-forge etcd kubernetes-server
-  DEVCLUSTER_KUBERNETES=~/kubernetes/bin npm run test:kubernetes`);
-  process.exit(1);
-}
-const { status } = spawnSync('npx', ['vitest', 'run', '--update', 'test/unit/kubernetes'], {
-  stdio: 'inherit',
-  env: { ...process.env, DEVCLUSTER_KUBERNETES: programs },
-});
-process.exitCode = status ?? 1;
+  DEVCLUSTER_KUBERNETES=~/kubernetes/bin npm run test:kubernetes`,
+    command: 'npx vitest run test/unit/kubernetes --update',
+  },
+  {
+    isPossible: process.env.KUBECONFIG && process.env.DEVCLUSTER_KUBERNETES_LOAD && findProgram('kubectl'),
+    needs: `The differential test needs kubectl, a cluster for tests in KUBECONFIG, and in DEVCLUSTER_KUBERNETES_LOAD a command
+that loads an archive of images from stdin into its nodes, such as \`ctr -n k8s.io images import -\`.`,
+    command: 'npm run --silent build && npx vitest run --config test/kubernetes/vitest.config.ts',
+  },
+];
+
+const env = { ...process.env, DEVCLUSTER_KUBERNETES: programs };
+const statuses = parts
+  .filter(({ isPossible }) => isPossible)
+  .map(({ command }) => spawnSync(command, { shell: true, stdio: 'inherit', env }).status);
+for (const { isPossible, needs } of parts) if (!isPossible) console.error(`Skipped: ${needs}`);
+process.exitCode = statuses.length > 0 && statuses.every((status) => status === 0) ? 0 : 1;

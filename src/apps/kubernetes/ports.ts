@@ -99,6 +99,12 @@ export function sayPorts(
       'ports',
       `The Service's port '${chosen.name}' leads to ${chosen.number}, which the program finds in its environment. If it listens on a fixed port, set containerPort to that; if on none, remove the Service.`,
     );
+  const numbers = ports.flatMap(({ protocols, service }) => protocols.map(() => service));
+  for (const number of numbers.filter((each, i) => numbers.indexOf(each) < i))
+    say(
+      'ports',
+      `\`kubectl apply\` mixes up ${number}/TCP and ${number}/UDP when it changes a Service's ports: delete the Service first.`,
+    );
   for (const { name, wanted, service } of ports)
     if (service !== wanted)
       say('ports', `Two ports had the number ${wanted}, so the Service has '${name}' at ${service}: tell its clients.`);

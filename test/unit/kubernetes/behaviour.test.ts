@@ -152,10 +152,9 @@ describe('the Service', () => {
 
   it('has one number for TCP and UDP', async () => {
     const portMappings = ['tcp', 'udp'].map((protocol) => ({ containerPort: 53, protocol }));
-    expect((await look(app(bridge, { portMappings }))).ports).toMatchObject([
-      { port: 53 },
-      { port: 53, protocol: 'UDP' },
-    ]);
+    const { ports, said } = await look(app(bridge, { portMappings }));
+    expect(said).toContain('delete the Service first');
+    expect(ports).toMatchObject([{ port: 53 }, { port: 53, protocol: 'UDP' }]);
   });
 });
 

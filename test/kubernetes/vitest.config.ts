@@ -1,0 +1,11 @@
+import { defineConfig } from 'vitest/config';
+
+/** The differential test of `npm run test:kubernetes`, which no other run includes. */
+export default defineConfig({
+  test: {
+    include: ['test/kubernetes/*.test.ts'],
+    setupFiles: ['test/support/seed.ts'],
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+  },
+});
