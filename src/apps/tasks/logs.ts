@@ -16,7 +16,7 @@ import {
 } from './stream-reader.ts';
 
 export interface TaskLogOptions {
-  /** How many of the last lines of each file to begin with, for all tasks or by task; default: all. */
+  /** How many of the last lines of each file to begin with, by task or for those that exist at first; default: all. */
   tail?: number | ((taskId: string) => number | undefined) | undefined;
   /**
    * Only lines written since this time, in milliseconds since 1970, according to the times in the lines. If a task's
@@ -40,7 +40,9 @@ const pollMs = 400;
  * @param onLines called with whole lines, in order for each file
  */
 export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, onLines: OnLines): Promise<void> {
-  const tasks = new Map<string, { readers: StreamReader[]; hasEnded: boolean }>();
+  const tasks = new Map<string, StreamReader[]>();
+  const readers = () => [...tasks.values()].flat();
+  let first: ReadonlySet<string> | undefined;
   const away = new Set<string>();
   const leaveOut = (id: string) => (error: unknown) => {
     if (!isUnreachable(error) || !options.onUnreachable) throw error;
@@ -49,28 +51,31 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     return undefined;
   };
   const addNew = async () => {
-    const fresh = (await options.tasks()).filter((task) => !tasks.has(task.id));
-    if (fresh.length === 0) return;
+    const fresh = (await options.tasks()).map(({ id }) => id).filter((id) => !tasks.has(id));
+    first ??= new Set(fresh);
+    const unfinished = readers().filter(({ pending, isComplete }) => pending !== '' && !isComplete);
+    if (fresh.length === 0 && unfinished.length === 0) return;
     const state = await mesos.state();
-    for (const { id } of fresh) {
+    for (const reader of unfinished) reader.isComplete = lifeOf(state, reader.sandbox.taskId).hasEnded;
+    for (const id of fresh) {
       const { startedAt, hasEnded } = lifeOf(state, id);
-      const tail = typeof options.tail === 'function' ? options.tail(id) : options.tail;
+      const tail = typeof options.tail === 'function' ? options.tail(id) : first.has(id) ? options.tail : undefined;
       const since = startedAt < (options.since ?? 0) ? options.since : undefined;
       const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
       // A task without a sandbox will have one in a later round.
       if (!sandbox) continue;
-      const readers = options.streams.map((stream) => createReader(mesos, sandbox, stream, { tail, since }, onLines));
-      tasks.set(id, { readers, hasEnded });
+      const created = options.streams.map((stream) => createReader(mesos, sandbox, stream, { tail, since }, onLines));
+      for (const reader of created) reader.isComplete = hasEnded;
+      tasks.set(id, created);
     }
   };
   await addNew();
   // One after the other, so that runs that have ended are in their order. A running task may never pause.
-  for (const { readers, hasEnded } of tasks.values())
-    for (const reader of readers)
-      if (!options.follow) await readToEnd(reader);
-      else if (!hasEnded) await readSome(reader, maxReadBytes);
-      else while ((await readSome(reader)) && !options.signal.aborted);
-  if (options.follow) await follow(() => [...tasks.values()].flatMap(({ readers }) => readers), addNew, options.signal);
+  for (const reader of readers())
+    if (!options.follow) await readToEnd(reader);
+    else if (!reader.isComplete) await readSome(reader, maxReadBytes);
+    else while ((await readSome(reader)) && !options.signal.aborted);
+  if (options.follow) await follow(readers, addNew, options.signal);
 }
 
 /** Each file is read at its own pace, so that neither a fast writer nor an agent that hangs delays the others. */

@@ -29,6 +29,8 @@ export interface StreamReader extends StreamOptions {
   readonly stream: TaskLines['stream'];
   readonly onLines: OnLines;
   hasBegun: boolean;
+  /** Whether no more output is expected, so that an unfinished line or character is passed on. */
+  isComplete: boolean;
   offset: number;
   /** The beginning of a line whose end hasn't been read. */
   pending: string;
@@ -50,13 +52,14 @@ export function createReader(
   onLines: OnLines,
 ): StreamReader {
   const position = { hasBegun: false, offset: 0, pending: '', skip: 0, left: Number.POSITIVE_INFINITY };
-  return { mesos, sandbox, stream, onLines, ...options, ...position, isOld: false, dropped: 0 };
+  return { mesos, sandbox, stream, onLines, ...options, ...position, isComplete: false, isOld: false, dropped: 0 };
 }
 
 /** Passes on the lines that the file has now. A task may write faster than this reads, so later ones are left out. */
 export async function readToEnd(reader: StreamReader): Promise<void> {
   reader.left = reader.tail ?? reader.left;
-  let { piece, size } = await begin(reader, { countsUnfinished: true, length: maxRawReadBytes });
+  reader.isComplete = true;
+  let { piece, size } = await begin(reader, maxRawReadBytes);
   while (piece.next > reader.offset) {
     await takePiece(reader, piece);
     const lineStart = reader.offset - Buffer.byteLength(reader.pending);
@@ -72,23 +75,20 @@ export async function readToEnd(reader: StreamReader): Promise<void> {
  * @returns whether more may be waiting
  */
 export async function readSome(reader: StreamReader, length = maxRawReadBytes): Promise<boolean> {
-  const piece = reader.hasBegun
-    ? await nextPiece(reader, reader.offset, length)
-    : (await begin(reader, { countsUnfinished: false, length })).piece;
+  const { hasBegun, isComplete } = reader;
+  const piece = hasBegun ? await nextPiece(reader, reader.offset, length) : (await begin(reader, length)).piece;
   const bytes = piece.next - reader.offset;
   await takePiece(reader, piece);
-  return bytes > maxReadBytes / 2;
+  if (isComplete && bytes === 0) await flush(reader);
+  return bytes > (isComplete ? 0 : maxReadBytes / 2);
 }
 
 /** The agent may drop the lines of a very fast writer between the search for them and their reading. */
 const tailAttempts = 5;
 
 /** Moves to the first wanted line. @returns the piece from there on, and the size that the file had */
-async function begin(
-  reader: StreamReader,
-  { countsUnfinished, length }: { countsUnfinished: boolean; length: number },
-): Promise<{ piece: Piece; size: number }> {
-  const { mesos, sandbox, stream, tail, since } = reader;
+async function begin(reader: StreamReader, length: number): Promise<{ piece: Piece; size: number }> {
+  const { mesos, sandbox, stream, tail, since, isComplete: countsUnfinished } = reader;
   const read = readerOf(mesos, sandbox);
   for (let attempt = 1; ; attempt++) {
     const { offset: size } = await read(stream, -1);
@@ -117,10 +117,12 @@ async function hasTimes(read: ReadFile, file: string, size: number): Promise<boo
     .some((line) => timeOfLine(line) !== undefined);
 }
 
-async function nextPiece({ mesos, sandbox, stream }: StreamReader, from: number, length: number): Promise<Piece> {
+async function nextPiece(reader: StreamReader, from: number, length: number): Promise<Piece> {
+  const { mesos, sandbox, stream, isComplete } = reader;
   const raw = await mesos.readRaw(sandbox, stream, from, length);
   if (!raw) return readPiece(readerOf(mesos, sandbox), stream, from);
-  const bytes = wholeCharacters(raw.data);
+  // Buffered output may pause in the middle of a character.
+  const bytes = wholeCharacters(raw.data) || (isComplete ? raw.data.length : 0);
   return { text: raw.data.toString('utf8', 0, bytes), next: raw.offset + bytes, dropped: raw.offset - from };
 }
 

@@ -18,9 +18,9 @@ export type ReadFile = (file: string, offset: number, length?: number) => Promis
 export const rawRead = { type: 'application/octet-stream', offsetHeader: 'devcluster-offset' } as const;
 export const maxRawReadBytes = 1 << 20;
 
-/** The length of the data without a character of UTF-8 that is cut at its end, unless that is all of it. */
+/** The length of the data without a character of UTF-8 that is cut at its end. */
 export function wholeCharacters(data: Uint8Array): number {
-  for (let back = 1; back <= Math.min(3, data.length - 1); back++) {
+  for (let back = 1; back <= Math.min(3, data.length); back++) {
     const byte = data[data.length - back]!;
     if (byte < 0x80) break;
     if (byte < 0xc0) continue;

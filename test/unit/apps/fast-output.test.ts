@@ -53,7 +53,7 @@ function agentWith(files: Record<string, File>, isRaw: boolean) {
   const mesos = {
     ...client,
     state: async () => ({}),
-    sandbox: async () => ({ taskId: 'a' }),
+    sandbox: async (taskId: string) => ({ taskId }),
   } as unknown as MesosClient;
   const defaults = { follow: false, streams: ['stdout', 'stderr'] as const, tasks: async () => [{ id: 'a' }] };
   const read = (options: Partial<TaskLogOptions>, onLines: OnLines) =>
@@ -65,6 +65,8 @@ function agentWith(files: Record<string, File>, isRaw: boolean) {
   };
   return { mesos, cost, read, linesOf };
 }
+
+type Agent = ReturnType<typeof agentWith>;
 
 describe.each([
   ['bytes', true],
@@ -116,6 +118,49 @@ describe.each([
       if (errors.push(...lines) === 2) done.abort();
     });
     expect(errors).toEqual(['first', 'second']);
+  });
+});
+
+describe('while following', () => {
+  /** Follows stdout until `count` lines were shown. @param next called before each later search for tasks */
+  async function follow(agent: Agent, count: number, options: Partial<TaskLogOptions>, next: () => string[]) {
+    const done = new AbortController();
+    const seen: string[] = [];
+    let rounds = 0;
+    const tasks = async () => {
+      if (++rounds > 4) done.abort();
+      return (rounds === 1 ? ['a'] : next()).map((id) => ({ id }));
+    };
+    await agent.read({ follow: true, streams: ['stdout'], signal: done.signal, tasks, ...options }, ({ lines }) => {
+      if (seen.push(...lines) >= count) done.abort();
+    });
+    return seen;
+  }
+
+  it('a character is whole although the output paused within it', async () => {
+    const bytes = Buffer.from('5 €\n');
+    const files = { stdout: fixed(bytes.subarray(0, 3)) };
+    const rest = () => {
+      files.stdout = fixed(bytes);
+      return ['a'];
+    };
+    expect(await follow(agentWith(files, true), 1, {}, rest)).toEqual(['5 €']);
+  });
+
+  it('a last line without a newline is shown when its task has ended', async () => {
+    const agent = agentWith({ stdout: fixed(Buffer.from('started\nout of memory')) }, true);
+    const ended = { frameworks: [{ tasks: [], completed_tasks: [{ id: 'a', statuses: [] }] }] };
+    const end = () => {
+      Object.assign(agent.mesos, { state: async () => ended });
+      return [];
+    };
+    expect(await follow(agent, 2, {}, end)).toEqual(['started', 'out of memory']);
+    expect(await follow(agent, 1, { tail: 1 }, end)).toEqual(['out of memory']);
+  });
+
+  it('a task that starts later is shown from its first line, whatever the tail', async () => {
+    const agent = agentWith({ stdout: fixed(Buffer.from('one\ntwo\n')) }, true);
+    expect(await follow(agent, 3, { tail: 1 }, () => ['a', 'b'])).toEqual(['two', 'one', 'two']);
   });
 });
 

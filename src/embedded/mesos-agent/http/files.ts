@@ -286,5 +286,5 @@ export function modeText(mode: number): string {
  * that continues at the offset plus the text's length in bytes reads every byte once.
  */
 export function pageText(data: Buffer, more: boolean): string {
-  return data.toString('utf8', 0, more ? wholeCharacters(data) : data.length);
+  return data.toString('utf8', 0, (more && wholeCharacters(data)) || data.length);
 }
