@@ -39,6 +39,7 @@ export interface Recorder {
   /** Brings the record up to date, and hands it to the writer. */
   update(query: ActivityQuery): Promise<void>;
   read(query: ActivityQuery): ActivityEntry[];
+  /** Hands the removal to the writer at once. */
   clear(group: PathId): void;
   /** Hands what is unsaved to the writer, and stops. */
   close(): void;
@@ -116,9 +117,12 @@ export function createRecorder(options: RecorderOptions): Recorder {
     },
     read: (query) =>
       [...activity.entries.values()].flatMap((all) => all.filter((entry) => matchesQuery(entry, query))).sort(byTime),
-    clear: (group) => clear(activity, group),
+    clear(group) {
+      clear(activity, group);
+      write(state);
+    },
     close() {
-      guarded(write)(state);
+      write(state);
       state.closed.abort();
       for (const cancel of Object.values(state.timers)) cancel?.();
     },
@@ -203,11 +207,15 @@ async function addLinesAndSave(state: State): Promise<void> {
   for (const app of crashed) saveSoon(state, app);
 }
 
-function write({ unsaved, writer, activity, nodes, closed }: State): void {
-  for (const app of unsaved) {
-    unsaved.delete(app);
-    if (!closed.signal.aborted) saveActivity(writer, app, entriesOf(activity, app), nodes);
-  }
+function write({ unsaved, writer, activity, nodes, closed, log }: State): void {
+  if (closed.signal.aborted) return;
+  for (const app of unsaved)
+    try {
+      saveActivity(writer, app, entriesOf(activity, app), nodes);
+    } catch (error) {
+      log.warn('storing activity failed', { app, error: messageOf(error) });
+    }
+  unsaved.clear();
 }
 
 /** Undefined if there is no such answer in time; an upstream agent doesn't know the request for a line. */

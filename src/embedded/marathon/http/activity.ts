@@ -23,13 +23,14 @@ async function read(context: ApiContext, request: HttpRequest): Promise<HttpAnsw
   return { status: 200, body };
 }
 
-/** Answers with the entries that it has removed. */
+/** Answers with the entries that it has removed, once the next leader won't have them either. */
 async function clear(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
-  const { activity } = context.scheduler();
+  const { activity, settleWrites } = context.scheduler();
   const app = appOf(request);
   await activity.update({ app, type: 'crash' });
   const body: Activity = { entries: activity.read({ app }), partial: false };
   activity.clear(app);
+  await settleWrites();
   return { status: 200, body };
 }
 
