@@ -96,7 +96,8 @@ export async function openTarget(
 ): Promise<Destination> {
   const { name, url } = target;
   const endpoint = await targetEndpoint(context, target);
-  const marathon = createMarathonClient(endpoint);
+  // Only Marathon's own API is used: a proxy in front of it may answer any other path with 503, or not at all.
+  const marathon = { ...createMarathonClient(endpoint), activity: async () => undefined };
   return {
     name,
     url,

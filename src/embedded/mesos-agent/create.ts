@@ -111,6 +111,7 @@ function createTools({ context, flags, scope, resources }: Base): TaskTools {
     network,
     clock,
   });
+  const resolvedSecrets = new Set<string>();
   return {
     clock: appClock,
     scans,
@@ -118,7 +119,8 @@ function createTools({ context, flags, scope, resources }: Base): TaskTools {
     // The real agent's checks use 127.0.0.1. Here tasks may also listen only on their node's own address.
     prober: createProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
-    resolveSecret: createSecretResolver(flags.secretsDir),
+    resolveSecret: createSecretResolver(flags.secretsDir, resolvedSecrets),
+    resolvedSecrets,
     workDir: flags.workDir,
     reregistrationTimeoutMs: flags.executorReregistrationTimeoutMs,
     userIds: createUserResolver(flags.switchUser),

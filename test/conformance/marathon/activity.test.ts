@@ -1,12 +1,18 @@
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readActivity } from '../../../src/apps/activity/read.ts';
 import { appHistory } from '../../../src/apps/deployments/history.ts';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import { activityLine } from '../../../src/operations/activity.ts';
+import type { OperationContext } from '../../../src/operations/context.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
+import { openTarget } from '../../../src/operations/destination.ts';
 import { silentProgress } from '../../../src/support/progress.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
@@ -84,6 +90,42 @@ test('a failed health check is recorded with its recovery', async () => {
     .toEqual(['deployment: done', expect.stringMatching(/^failed its health/)]);
   await rm(flag);
   await expect.poll(async () => (await linesOf('/checked'))[1]).toContain('healthy again');
+});
+
+test('a last line has no secret that was changed since its task started', async () => {
+  const [file, started, changed] = ['old', 'started', 'changed'].map((name) => join(secrets, name)) as [
+    string,
+    string,
+    string,
+  ];
+  await writeFile(file, 'marlinspike');
+  await put('/stale', {
+    cmd: `touch ${started}; until [ -e ${changed} ]; do sleep 0.05; done; echo "$A was refused" >&2; exit 4`,
+    env: { A: { secret: 'old' } },
+    secrets: { old: { source: 'old' } },
+    backoffSeconds: 300,
+  });
+  await expect.poll(() => existsSync(started)).toBe(true);
+  await writeFile(file, 'another');
+  await writeFile(changed, '');
+  await hasCrashed('/stale', 4, 1);
+  expect(await linesOf('/stale')).toContain('exited with 4: `(removed) was refused`');
+  await client().removeApp('/stale', force);
+});
+
+test("`history` of a target needs no path besides Marathon's own", async () => {
+  await put('/remote', { cmd: 'true', instances: 0 });
+  const proxy = createServer(({ url = '' }, response) => {
+    if (url.startsWith('/v2/')) response.writeHead(307, { Location: `${mesos.marathon.url}${url}` }).end();
+    else response.writeHead(503).end();
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void proxy.close());
+  await once(proxy, 'listening');
+  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const context = { cwd: secrets, env: { XDG_STATE_HOME: secrets } } as unknown as OperationContext;
+  const { marathon } = await openTarget(context, { name: 'staging', url });
+  expect(await appHistory(marathon, '/remote', 10)).toHaveLength(1);
+  expect(await readActivity(marathon, { app: '/remote' })).toMatchObject({ partial: true });
 });
 
 test('crashes are counted with their last line, without secrets; the next leader has them until they are cleared', async () => {

@@ -27,7 +27,8 @@ export function lastLineRoute(agent: Agent, files: Files): Route {
 }
 
 /** The most informative of a task's last lines on stderr or else on stdout, without secrets. */
-async function lastLineOf({ journal, flags }: Agent, files: Files, taskId: string): Promise<string | undefined> {
+async function lastLineOf(agent: Agent, files: Files, taskId: string): Promise<string | undefined> {
+  const { journal } = agent;
   for (const executor of [...executorsOf(journal.records), ...endedExecutorsOf(journal.records)]) {
     const task = [...executor.tasks.values(), ...executor.completedTasks].find(
       ({ info }) => info.task_id.value === taskId,
@@ -36,8 +37,8 @@ async function lastLineOf({ journal, flags }: Agent, files: Files, taskId: strin
     const folder = executor.kind === 'command' ? executor.directory : join(executor.directory, 'tasks', taskId);
     const text = (await tailOf(files, join(folder, 'stderr'))) || (await tailOf(files, join(folder, 'stdout')));
     if (text === '') return undefined;
-    // The task's variables tell which other values are secret.
-    const [, safe] = redact([task.info.command, text], await secretValues(flags.secretsDir));
+    // The task's variables, labels and Docker parameters tell which other values are secret.
+    const [, safe] = redact([task.info, text], await secretValues(agent));
     return informativeLine(String(safe?.content).split('\n').slice(-consideredLines))?.slice(0, mostLength);
   }
   return undefined;
@@ -58,9 +59,12 @@ async function tailOf(files: Files, path: string): Promise<string> {
 }
 
 /** Also the lines of those with several, since only one line is kept. */
-async function secretValues(folder: string | undefined): Promise<string[]> {
+async function secretValues({ flags: { secretsDir: folder }, tools }: Agent): Promise<string[]> {
   if (folder === undefined) return [];
   const names = await readdir(folder, { recursive: true }).catch(() => []);
   const values = await Promise.all(names.map((name) => readRegular(join(folder, name)).then(String, () => '')));
-  return values.flatMap((value) => [value.trim(), ...value.split(/\r?\n/).filter((line) => line.length >= 8)]);
+  return [...values, ...tools.resolvedSecrets].flatMap((value) => [
+    value.trim(),
+    ...value.split(/\r?\n/).filter((line) => line.length >= 8),
+  ]);
 }

@@ -15,6 +15,8 @@ export interface TaskTools {
   prober: Prober;
   fetcher: Fetcher;
   resolveSecret: ResolveSecret;
+  /** The values that tasks were given, which they keep when a secret is changed or removed. */
+  resolvedSecrets: ReadonlySet<string>;
   workDir: string;
   /** How long to wait for what an earlier agent started. */
   reregistrationTimeoutMs: number;

@@ -6,8 +6,9 @@ import type { ResolveSecret } from './environment.ts';
 /**
  * Reads secrets from a folder: a secret is the file with its name, `a/b` a file in the subfolder `a`; a key is one more
  * level. A real agent uses a module for this.
+ * @param resolved receives each value that is read
  */
-export function createSecretResolver(folder: string | undefined): ResolveSecret {
+export function createSecretResolver(folder: string | undefined, resolved: Set<string>): ResolveSecret {
   return async ({ name, key }) => {
     const shown = key === undefined ? `'${name}'` : `'${name}' (key '${key}')`;
     if (folder === undefined)
@@ -16,7 +17,9 @@ export function createSecretResolver(folder: string | undefined): ResolveSecret 
     if (steps.length === 0 || steps.some((step) => step === '.' || step === '..' || step.includes('\0')))
       throw new Error(`The secret ${shown} can't be resolved: that is not a valid secret name`);
     try {
-      return await readRegular(join(folder, ...steps));
+      const value = await readRegular(join(folder, ...steps));
+      resolved.add(value.toString('utf8'));
+      return value;
     } catch (error) {
       const why = ['ENOENT', 'ENOTDIR', 'EINVAL'].includes(systemCode(error) ?? '')
         ? 'it does not exist'
