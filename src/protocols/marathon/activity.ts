@@ -20,6 +20,8 @@ export interface ChangeActivity {
   state?: 'running' | 'succeeded' | 'cancelled';
   /** Why this version is known to have failed, whatever Marathon reported. */
   failure?: string;
+  /** Set once a task of this version has ended after being up for long. */
+  hasWorked?: true;
 }
 
 /** Something that happened to tasks, `count` times since `firstAt`. The task is the last one of them. */

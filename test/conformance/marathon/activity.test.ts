@@ -13,16 +13,23 @@ import { activityLine } from '../../../src/operations/activity.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
 import { openTarget } from '../../../src/operations/destination.ts';
+import { systemClock } from '../../../src/support/clock.ts';
 import { silentProgress } from '../../../src/support/progress.ts';
 import { type MesosForTests, startEmbeddedMesos } from './embedded-mesos.ts';
 
 let mesos: MesosForTests;
 let secrets: string;
+let aheadMs = 0;
 
 beforeAll(async () => {
   secrets = await mkdtemp(join(tmpdir(), 'activity-'));
   await writeFile(join(secrets, 'word'), 'swordfish');
-  mesos = await startEmbeddedMesos({ agent: { secrets_dir: secrets }, marathon: { enable_features: 'secrets' } });
+  const clock = { ...systemClock, now: () => Date.now() + aheadMs };
+  mesos = await startEmbeddedMesos({
+    clock,
+    agent: { secrets_dir: secrets },
+    marathon: { enable_features: 'secrets' },
+  });
 });
 afterAll(async () => {
   await mesos.close();
@@ -77,6 +84,23 @@ test('`history` marks failed versions, and `rollback` skips them', async () => {
     'rollback: done',
     'removal: done',
   ]);
+});
+
+test("a version that has run for long isn't marked as failed when its next tasks crash", async () => {
+  const outage = join(secrets, 'outage');
+  await put('/proven', { cmd: `until [ -e ${outage} ]; do sleep 0.05; done; exit 5` });
+  await isDone();
+  const taskIds = async () => (await client().tasks()).filter(({ appId }) => appId === '/proven').map(({ id }) => id);
+  const [first] = await taskIds();
+  aheadMs = 61_000;
+  await fetch(`${mesos.marathon.url}/v2/apps/proven/tasks`, { method: 'DELETE' });
+  await expect.poll(taskIds).not.toContain(first);
+  aheadMs = 0;
+  await writeFile(outage, '');
+  await hasCrashed('/proven', 5, 2);
+  const [version] = await appHistory(client(), '/proven', 1);
+  await client().removeApp('/proven', force);
+  expect(version?.failure).toBeUndefined();
 });
 
 test('a failed health check is recorded with its recovery', async () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { start as startAgent } from '../../../src/embedded/mesos-agent/index.ts';
 import { start as startMaster } from '../../../src/embedded/mesos-master/index.ts';
 import type { RunningService } from '../../../src/embedded/service.ts';
+import type { Clock } from '../../../src/support/clock.ts';
 import { killTasks } from '../../support/task-processes.ts';
 import {
   contextOf,
@@ -30,10 +31,10 @@ type Flags = Record<string, string | number>;
 
 /**
  * ZooKeeper, a master, one agent whose tasks are real processes, and Marathon.
- * @param given `folder`: where an earlier cluster has left its data; by default there are none
+ * @param given `folder`: where an earlier cluster has left its data; by default there are none. `clock`: Marathon's
  */
 export async function startEmbeddedMesos(
-  given: { agent?: Flags; marathon?: Flags; folder?: string } = {},
+  given: { agent?: Flags; marathon?: Flags; folder?: string; clock?: Clock } = {},
 ): Promise<MesosForTests> {
   const folder = given.folder ?? (await mkdtemp(join(tmpdir(), 'marathon-mesos-')));
   const closers: (() => Promise<unknown>)[] = given.folder ? [] : [() => rm(folder, { recursive: true, force: true })];
@@ -82,7 +83,7 @@ export async function startEmbeddedMesos(
       ...given.agent,
     });
     const marathonFlags = { min_revive_offers_interval: 20, decline_offer_duration: 100, ...given.marathon };
-    let marathon = await startMarathon(zk, masters, marathonFlags);
+    let marathon = await startMarathon(zk, masters, marathonFlags, given.clock);
     closers.push(() => marathon.stop());
     await marathon.service.ready;
     return {
@@ -94,7 +95,7 @@ export async function startEmbeddedMesos(
       },
       async restartMarathon() {
         await marathon.stop();
-        marathon = await startMarathon(zk, masters, marathonFlags);
+        marathon = await startMarathon(zk, masters, marathonFlags, given.clock);
         await marathon.service.ready;
         return marathon;
       },

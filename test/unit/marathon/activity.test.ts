@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { partialActivity } from '../../../src/apps/activity/partial.ts';
+import { recordStatus } from '../../../src/embedded/marathon/activity/apps.ts';
 import { activityLimits, add, addRepeat, createLog, entriesOf } from '../../../src/embedded/marathon/activity/log.ts';
 import { type KnownNodes, nextLookMs, recordAgents } from '../../../src/embedded/marathon/activity/nodes.ts';
+import type { Marathon } from '../../../src/embedded/marathon/core/state.ts';
 import { activityLine } from '../../../src/operations/activity.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 
@@ -44,6 +46,21 @@ describe('the history', () => {
     for (let i = 0; i < 3000; i++) crash(`/app${i % 100}`, `exit ${i}`);
     expect([...log.entries.values()].flat()).toHaveLength(activityLimits.total);
     expect(entriesOf(log, '/db')).toHaveLength(1);
+  });
+
+  it('ends with the removal of an app whose task crashes before it is stopped', () => {
+    const { log, change } = newLog();
+    const spec = { id: '/web', versionInfo: { lastConfigChangeAt: version }, healthChecks: [] };
+    const marathon = {
+      specs: new Map(),
+      oldSpecs: { get: () => spec },
+      instances: { get: () => ({ id: 'i', appId: '/web', appVersion: version, goal: 'Running' }) },
+      kills: new Map(),
+      health: new Map(),
+    } as unknown as Marathon;
+    change('/web', 'removal');
+    recordStatus(log, marathon, { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2]);
+    expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
   });
 
   it('has nodes that were lost and are back, and looks for them only in between', () => {

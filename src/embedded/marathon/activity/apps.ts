@@ -10,7 +10,7 @@ import { parseTaskId } from '../model/ids.ts';
 import { type Instance, launchOf } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import { isUpgrade } from '../model/versions.ts';
-import { failureOf, upMsOf } from './failure.ts';
+import { failureOf, provenMs, upMsOf } from './failure.ts';
 import { type ActivityLog, add, addRepeat, entriesOf, timeOf, touch } from './log.ts';
 
 /** Turns what happens to apps and pods into entries. */
@@ -48,17 +48,34 @@ export function recordFailure(log: ActivityLog, marathon: Marathon, spec: RunSpe
   // Without instances there is nothing new to judge by.
   if (spec.instances === 0) return;
   const version = spec.versionInfo.lastConfigChangeAt;
-  const entries = entriesOf(log, spec.id);
-  const changes = entries.filter(isChange).filter((entry) => entry.version === version);
+  const changes = changesOf(log, spec);
   const [first] = changes;
   const hasSucceeded = changes.some(({ state, instances }) => state === 'succeeded' && instances !== 0);
-  const failure = failureOf(marathon, spec, entries, isReplaced && !hasSucceeded ? first : undefined);
+  const failure = changes.some(({ hasWorked }) => hasWorked)
+    ? undefined
+    : failureOf(marathon, spec, entriesOf(log, spec.id), isReplaced && !hasSucceeded ? first : undefined);
   if (failure === first?.failure) return;
   // The deployment may be older than the record.
   const entry = first ?? add(log, changeTo(spec), version);
   if (failure === undefined) delete entry.failure;
   else entry.failure = failure;
   touch(log, entry);
+}
+
+/** Without this note, a version would be judged by its crashes alone while it has no task, as after `start`. */
+function recordWorked(log: ActivityLog, marathon: Marathon, spec: RunSpec, instance: Instance): void {
+  if (instance.condition !== 'Running' || upMsOf(marathon, spec, instance) < provenMs) return;
+  const last = changesOf(log, spec).at(-1);
+  if (!last || last.hasWorked) return;
+  last.hasWorked = true;
+  // No new revision, since the entry's text stays the same.
+  log.onChange(spec.id);
+}
+
+function changesOf(log: ActivityLog, { id, versionInfo }: RunSpec) {
+  return entriesOf(log, id)
+    .filter(isChange)
+    .filter(({ version }) => version === versionInfo.lastConfigChangeAt);
 }
 
 function isChange(entry: ActivityEntry): entry is ActivityEntry & ChangeActivity {
@@ -86,10 +103,14 @@ export function forgetStaleStates(log: ActivityLog, { deployments }: Marathon): 
 /** Call it before the status changes its instance. @returns whether the task has crashed */
 export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventOf<'status_update_event'>): boolean {
   const { taskStatus: state, taskId } = event;
-  if (!['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state)) return false;
+  if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)) return false;
   const instance = marathon.instances.get(parseTaskId(taskId)?.instanceId ?? '');
   const spec = instance && definitionOf(marathon, instance);
-  if (!spec || instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
+  // A removal stays an app's last entry, by which the limit for removed apps finds it.
+  if (!spec || !marathon.specs.has(spec.id)) return false;
+  recordWorked(log, marathon, spec, instance);
+  if (!['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state)) return false;
+  if (instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
   const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
   // Containers of a pod may finish while others run.
   if (isKilled ? instance.healthy !== false : state === 'TASK_FINISHED' && instance.containers) return false;
@@ -107,8 +128,9 @@ export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventO
 export function recordHealth(log: ActivityLog, marathon: Marathon, event: EventOf<'instance_health_changed_event'>) {
   const instance = marathon.instances.get(event.instanceId);
   const spec = instance && definitionOf(marathon, instance);
+  if (!spec || !marathon.specs.has(spec.id)) return;
   // Tasks that are being stopped fail their checks on purpose.
-  if (!spec || instance.goal !== 'Running' || marathon.kills.has(instance.id)) return;
+  if (instance.goal !== 'Running' || marathon.kills.has(instance.id)) return;
   if (event.healthy === false) {
     const cause = healthOf(marathon, instance.id).find(({ alive }) => !alive)?.lastFailureCause ?? '';
     addRepeat(log, { type: 'unhealthy', ...taskOf(instance, spec, cause) });

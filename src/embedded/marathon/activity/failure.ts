@@ -5,7 +5,7 @@ import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 
 /** A version with a task that was up for this long has worked, whatever happened later. */
-const provenMs = 60_000;
+export const provenMs = 60_000;
 /** As long as `deploy` waits for a task without a health check. */
 const stayUpMs = 1000;
 /** From this many crashes on, a task that is up may only be on its way to the next one. */
