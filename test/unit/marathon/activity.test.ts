@@ -3,9 +3,12 @@ import { partialActivity } from '../../../src/apps/activity/partial.ts';
 import { recordStatus } from '../../../src/embedded/marathon/activity/apps.ts';
 import { activityLimits, add, addRepeat, createLog, entriesOf } from '../../../src/embedded/marathon/activity/log.ts';
 import { type KnownNodes, nextLookMs, recordAgents } from '../../../src/embedded/marathon/activity/nodes.ts';
+import { createRecorder } from '../../../src/embedded/marathon/activity/recorder.ts';
 import type { Marathon } from '../../../src/embedded/marathon/core/state.ts';
 import { activityLine } from '../../../src/operations/activity.ts';
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
+import { systemClock } from '../../../src/support/clock.ts';
+import { silentLogger } from '../../../src/support/logger.ts';
 
 const version = '2026-01-01T00:00:00.000Z';
 
@@ -61,6 +64,23 @@ describe('the history', () => {
     change('/web', 'removal');
     recordStatus(log, marathon, { taskStatus: 'TASK_FAILED', taskId: 't' } as Parameters<typeof recordStatus>[2]);
     expect(entriesOf(log, '/web')).toMatchObject([{ type: 'removal' }]);
+  });
+
+  it("is stored at once when it is cleared, even if another document can't be", () => {
+    const removed: string[] = [];
+    const put = () => {
+      throw new Error('too large');
+    };
+    const recorder = createRecorder({
+      stored: { entries: [newLog().change('/web')], nodes: new Map(), paths: [] },
+      writer: { put, remove: (path: string) => removed.push(path) },
+      clock: systemClock,
+      log: silentLogger,
+    } as unknown as Parameters<typeof createRecorder>[0]);
+    recorder.clear('/web');
+    const atOnce = [...removed];
+    recorder.close();
+    expect(atOnce).toEqual(['activity/web']);
   });
 
   it('has nodes that were lost and are back, and looks for them only in between', () => {
