@@ -266,7 +266,7 @@ function failure(
           : `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
         : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
           ? 'Its data stays there, and Marathon starts it when the node is back.'
-          : `Marathon goes on trying. Correct the definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`,
+          : `Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`,
     details: { ...details, ...logOf(troubles) },
   });
 }

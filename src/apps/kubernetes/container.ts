@@ -195,5 +195,10 @@ function sayImage(image: string, index: number, say: Say): void {
 function sayFolder(cmd: string | undefined, say: Say): void {
   const [, folder] = /\bcd\s+('\/[^']*'|"\/[^"]*"|\/[^\s;&|)]*)/.exec(cmd ?? '') ?? [];
   if (folder)
-    say('cmd', `${folder} was on the node: name the folder that the image has.`, ...places.container(0), 'command');
+    say(
+      'cmd',
+      `${folder} is a folder of the Mesos node: replace it with the one in the image.`,
+      ...places.container(0),
+      'command',
+    );
 }

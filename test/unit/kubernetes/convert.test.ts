@@ -55,7 +55,7 @@ describe('apps as manifests', () => {
   });
 
   it('say which folder of this machine they started in', async () => {
-    const folder = 'cmd: /home/anna/shop was on the node: name the folder that the image has.\n';
+    const folder = 'cmd: /home/anna/shop is a folder of the Mesos node: replace it with the one in the image.\n';
     const cmd = 'cd /home/anna/shop && exec npm start';
     expect(await textOf({ id: '/shop', cmd })).toContain(folder);
     expect(await textOf({ ...small, cmd })).not.toContain(folder);
