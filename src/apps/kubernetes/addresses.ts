@@ -34,7 +34,7 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
   // Load balancers had addresses too, such as 10.1.2.3:6379.
   const byAddress = exposed.flatMap(({ name, ports }) =>
     ports.flatMap(({ vips, service }) =>
-      vips.filter((vip) => !vip.startsWith('/')).map((vip) => [vip, `${name}:${service}`] as const),
+      vips.filter(isAddress).map((vip) => ({ vip, pattern: patternOf(vip), now: `${name}:${service}` })),
     ),
   );
   const sentence = (host: string) => {
@@ -54,13 +54,11 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
   return (id) => ({
     inText(field, text, say) {
       sayAll(field, text, say);
+      for (const { vip, pattern, now } of byAddress) if (text.match(pattern)) say(field, `${vip} is ${now} now.`);
       return text;
     },
     inVariable(variable, given, say) {
-      const value = byAddress.reduce(
-        (text, [vip, now]) => text.replace(new RegExp(`(?<![\\d.])${vip}(?!\\d)`, 'g'), now),
-        given,
-      );
+      const value = byAddress.reduce((text, { pattern, now }) => text.replace(pattern, now), given);
       const [match, ...others] = value.matchAll(oldName);
       if (!match) return value;
       const [found, host = '', port] = match;
@@ -91,13 +89,18 @@ function portFor(exposed: Exposed | undefined, host: string, old: string): Port 
   return balanced ?? ports.find(({ service, number }) => service === port || number === port);
 }
 
+/** Any other VIP is a name, with or without a leading slash. */
+const isAddress = (vip: string) => /^(\d+(\.\d+){3}|\[[\da-f:]+\]):\d+$/i.test(vip);
+
+const patternOf = (address: string) => new RegExp(`(?<![\\d.])${address.replace(/[.[\]]/g, '\\$&')}(?!\\d)`, 'g');
+
 const nameOfVip = (vip: string) => `${vip.replace(/:\d+$/, '').replaceAll('/', '')}.marathon.l4lb.thisdcos.directory`;
 
 /** The names of an app in Mesos-DNS, of which DC/OS wrote some with hyphens, and those of its load balancer. */
 function namesOf({ id, ports }: Exposed, domain: string): string[] {
   const parts = id.split('/').filter(Boolean).reverse();
   const places = ['agentip.dcos', 'containerip.dcos', 'autoip.dcos'].map((place) => `${place}.thisdcos.directory`);
-  const vips = ports.flatMap((port) => port.vips.filter((vip) => vip.startsWith('/')));
+  const vips = ports.flatMap((port) => port.vips.filter((vip) => !isAddress(vip)));
   return [
     ...['.', '-'].flatMap((mark) => [domain, ...places].map((place) => `${parts.join(mark)}.marathon.${place}`)),
     ...vips.map(nameOfVip),

@@ -9,7 +9,7 @@ import { imageInRegistry, isUnbuilt, unbuiltImage } from './names.ts';
 import { byProtocol, type Port } from './ports.ts';
 import { probesOfApp, probesOfContainer } from './probes.ts';
 import { userOf } from './users.ts';
-import { isMounted, mountsOf } from './volumes.ts';
+import { isMounted, isSandboxFolder, mountsOf } from './volumes.ts';
 
 /** A container in the terms of Kubernetes. */
 export type Container = Readonly<Record<string, unknown>> & { readonly image: string };
@@ -130,6 +130,8 @@ export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], sce
   };
   const command = cmd === undefined ? { argv: args } : { shell: cmd };
   addresses.inText(cmd === undefined ? 'args' : 'cmd', cmd ?? args.join(' '), say);
+  addresses.inText('healthChecks', app.healthChecks[0]?.command?.value ?? '', say);
+  if (usesSandbox(text, cmd, launcher) || mounts.some(isSandboxFolder)) saySandbox(say);
   const variables = merge(variablesOfApp(app, ports, scene.keepsData), ownVariables(env, secrets, scene));
   sayUnset(text, variables, say);
   return containerOf({
@@ -163,6 +165,8 @@ export function containerOfPod(pod: PodDefinition, index: number, scene: Scene):
   };
   const command = exec?.command ?? { argv: [] };
   const line = addresses.inText('containers.exec', 'shell' in command ? command.shell : command.argv.join(' '), say);
+  addresses.inText('containers.healthCheck', JSON.stringify(container.healthCheck?.exec ?? ''), say);
+  if (usesSandbox(scene.text, 'shell' in command ? line : undefined, launcher)) saySandbox(say);
   // In pods, Marathon's variables win.
   const variables = merge(
     ownVariables({ ...pod.env, ...environment }, pod.secrets, scene),
@@ -183,6 +187,19 @@ export function containerOfPod(pod: PodDefinition, index: number, scene: Scene):
     tty: container.tty ?? false,
     launcher,
   });
+}
+
+/** Whether the definition names the sandbox, or may start there with more than a single command. */
+function usesSandbox(text: string, shell: string | undefined, { kind, hasImage }: Launcher): boolean {
+  if (text.includes('MESOS_SANDBOX') || text.includes(sandbox)) return true;
+  return kind !== 'docker' && hasImage && /[;&|>\n]/.test(shell ?? '');
+}
+
+function saySandbox(say: Say): void {
+  say(
+    'sandbox',
+    'Mesos gave each restart a new sandbox; now its files stay until the pod is replaced. If leftovers such as lock files would stop the program, remove them at its start.',
+  );
 }
 
 function sayImage(image: string, index: number, say: Say): void {

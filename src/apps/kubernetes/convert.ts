@@ -88,6 +88,12 @@ function convert(
       'StatefulSet',
       `Each instance is ${name}-N.${headless}. If \`kubectl apply\` refuses to update it, first run \`kubectl delete statefulset ${name}\`, which stops its pods and keeps their claims.`,
     );
+  // A Deployment starts a replacement without waiting for the old pod to stop.
+  if (graceSeconds === undefined && headless)
+    say(
+      'taskKillGracePeriodSeconds',
+      'A program that ignores SIGTERM is now killed after 30 s, not a few, and its replacement waits for that: set terminationGracePeriodSeconds to shorten that.',
+    );
   sayPorts(definition, ports, surroundings.text, say);
   sayRest(definition, say);
   const ending = endingOf(graceSeconds, ports.length > 0);

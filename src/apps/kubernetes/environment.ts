@@ -8,6 +8,7 @@ import type { Addresses } from './addresses.ts';
 import { type Say, sandbox } from './manifest.ts';
 import { secretKey } from './names.ts';
 import { declaredPorts, type Port } from './ports.ts';
+import { valueWithoutSecrets } from './secrets.ts';
 
 /** An entry of a container's `env`. */
 export interface Variable {
@@ -70,7 +71,8 @@ export function ownVariables(
 ): Variable[] {
   return Object.entries(env).flatMap(([name, value]): Variable[] => {
     if (!isName(name)) {
-      say('env', `Kubernetes doesn't take the name '${name}'. Its value was ${JSON.stringify(value)}.`);
+      const was = JSON.stringify(valueWithoutSecrets(name, value));
+      say('env', `Kubernetes doesn't take the name '${name}'. Its value was ${was}.`);
       return [];
     }
     if (!/^[-._a-z][-.\w]*$/i.test(name)) say('env', `The name '${name}' needs Kubernetes 1.32 or later.`);

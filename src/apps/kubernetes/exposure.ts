@@ -2,6 +2,7 @@ import type { Labels } from '../../protocols/marathon/types.ts';
 import type { Manifest, Say } from './manifest.ts';
 import { isKey } from './names.ts';
 import { byProtocol, type Port } from './ports.ts';
+import { valueWithoutSecrets } from './secrets.ts';
 
 /** The Service at which others reach the app. */
 export function serviceOf(name: string, labels: Labels, ports: readonly Port[]): Manifest[] {
@@ -32,7 +33,7 @@ export function annotationsOf(labels: Labels, say: Say): Record<string, unknown>
     if (!isKey(key))
       say(
         'labels',
-        `The label '${key}' is left out, since Kubernetes doesn't take its name. Its value was '${value}'.`,
+        `The label '${key}' is left out, since Kubernetes doesn't take its name. Its value was '${valueWithoutSecrets(key, value)}'.`,
       );
   const kept = entries.filter(([key]) => isKey(key));
   return kept.length === 0 ? {} : { annotations: Object.fromEntries(kept) };

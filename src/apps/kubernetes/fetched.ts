@@ -1,5 +1,6 @@
 import type { Artifact } from '../../protocols/marathon/types.ts';
 import type { Say } from './manifest.ts';
+import { withoutSecrets } from './secrets.ts';
 
 /** The path of a fetched file in the sandbox. */
 export const fetchedAs = ({ uri, destPath }: Artifact) => destPath || uri.slice(uri.lastIndexOf('/') + 1);
@@ -31,6 +32,6 @@ export function sayFetched(field: string, artifacts: readonly Artifact[], hasIma
       field,
       logins.includes(artifact)
         ? `${fetchedAs(artifact)} is taken for the registry's login. If it has other files, put them into the image.`
-        : `Nothing is fetched into the sandbox. Put this elsewhere in the image, and let the program look there: ${JSON.stringify(artifact)}`,
+        : `Nothing is fetched into the sandbox. Put this elsewhere in the image, and let the program look there: ${JSON.stringify(withoutSecrets(artifact))}`,
     );
 }

@@ -1,6 +1,7 @@
 import type { Labels } from '../../protocols/marathon/types.ts';
 import type { Manifest, Say } from './manifest.ts';
-import { declaredPorts, type Port } from './ports.ts';
+import { byProtocol, declaredPorts, type Port } from './ports.ts';
+import { valueWithoutSecrets } from './secrets.ts';
 
 const isHost = (text: string) =>
   /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(text) && !/^[\d.]+$/.test(text);
@@ -19,7 +20,7 @@ export function ingressOf(name: string, own: Labels, labels: Labels, ports: read
       return [];
     }
     if (hosts.length < given.length) sayLeftOut(key('VHOST'), given.filter((host) => !isHost(host)).join(), say);
-    const backend = { service: { name, port: { name: port.name } } };
+    const backend = { service: { name, port: { name: tcpName(port) } } };
     const paths = pathsOf(key('PATH'), labels[key('PATH')], say).map((path) => ({ path, pathType: 'Prefix', backend }));
     return paths.length === 0 ? [] : hosts.map((host) => ({ host, http: { paths } }));
   });
@@ -38,10 +39,13 @@ export function ingressOf(name: string, own: Labels, labels: Labels, ports: read
   return [{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name, labels: own }, spec: { rules } }];
 }
 
+/** The Service has an entry for each protocol of a port, and an Ingress needs that for TCP. */
+const tcpName = (port: Port) => byProtocol(port, (name) => name)[port.protocols.indexOf('TCP')] ?? port.name;
+
 function sayLeftOut(key: string, value: string, say: Say): void {
   say(
     'labels',
-    `${key}=${value} told marathon-lb what to do. Set it in your Ingress controller, most often by annotations of the Ingress.`,
+    `${key}=${valueWithoutSecrets(key, value)} told marathon-lb what to do. Set it in your Ingress controller, most often by annotations of the Ingress.`,
   );
 }
 

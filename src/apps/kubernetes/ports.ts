@@ -157,7 +157,7 @@ function free(taken: ReadonlySet<number>, first: number): number {
 /** A port's entries in a list that has one for each protocol; only the first keeps the name. */
 export function byProtocol<T>({ name, protocols }: Port, entry: (name: string, protocol: 'TCP' | 'UDP') => T): T[] {
   return protocols.map((protocol, i) =>
-    entry(i === 0 ? name : `${name.slice(0, 11)}-${protocol.toLowerCase()}`, protocol),
+    entry(i === 0 ? name : `${name.slice(0, 11).replace(/-$/, '')}-${protocol.toLowerCase()}`, protocol),
   );
 }
 

@@ -4,6 +4,7 @@ import { executorResources } from '../../protocols/marathon/definition/schema-pa
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, PortMapping } from '../../protocols/marathon/types.ts';
 import type { Say } from './manifest.ts';
+import { valueWithoutSecrets, withoutSecrets } from './secrets.ts';
 
 type Any = Partial<AppDefinition> & Partial<Omit<PodDefinition, keyof AppDefinition>>;
 
@@ -99,10 +100,12 @@ export function sayRest(definition: AppDefinition | PodDefinition, say: Say): vo
   for (const { key, value } of (isPod ? undefined : definition.container?.docker?.parameters) ?? [])
     say(
       'container.docker.parameters',
-      `\`docker run --${key}=${value}\` is ${options[key] ?? 'a matter of the nodes'} in Kubernetes.`,
+      `\`docker run --${key}=${valueWithoutSecrets(key, value)}\` is ${options[key] ?? 'a matter of the nodes'} in Kubernetes.`,
     );
   for (const [field, find, advice] of rest) {
-    const value = JSON.stringify(find(definition) ?? []);
-    if (value !== '[]' && value !== JSON.stringify(usual[field]?.default)) say(field, `${advice} It was ${value}.`);
+    const found = find(definition) ?? [];
+    const value = JSON.stringify(found);
+    if (value !== '[]' && value !== JSON.stringify(usual[field]?.default))
+      say(field, `${advice} It was ${JSON.stringify(withoutSecrets(found))}.`);
   }
 }

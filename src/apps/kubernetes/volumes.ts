@@ -5,6 +5,7 @@ import { shellWord } from '../../support/shell-word.ts';
 import { fetchedAs, isArchive } from './fetched.ts';
 import { type Mount, type Say, type Storage, sandbox } from './manifest.ts';
 import { nameOf, secretKey } from './names.ts';
+import { withoutSecrets } from './secrets.ts';
 
 interface Stored {
   readonly storage: Storage[];
@@ -18,6 +19,9 @@ const emptyFolder = (name: string): Storage => ({ kind: 'volume', name, source: 
 
 /** Each container has a sandbox. No other volume has such a name, since theirs never have two hyphens in a row. */
 const sandboxOf = (index: number): Mount => ({ name: `sandbox--${index}`, mountPath: sandbox });
+
+/** Whether the mount shows a folder of the sandbox in another place. */
+export const isSandboxFolder = ({ name, mountPath }: Mount) => name === sandboxOf(0).name && mountPath !== sandbox;
 
 /** What an app's container mounts, and where that is kept. */
 export function volumesOfApp(app: AppDefinition, say: Say): Stored {
@@ -47,12 +51,19 @@ export function volumesOfApp(app: AppDefinition, say: Say): Stored {
 /** Claims are found by these names, so they must stay as earlier releases gave them. */
 function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
   const names = new Map<AppVolume, string>();
+  const paths = new Set<string>();
   for (const volume of volumes) {
     const isClaim = (other: AppVolume) =>
       'persistent' in other && 'hostPath' in volume && other.containerPath === volume.hostPath;
     if (volumes.some(isClaim)) continue;
     const folder = nameOf(volume.containerPath.split('/').findLast(Boolean) ?? 'volume');
-    names.set(volume, [...names.values()].includes(folder) ? `${folder}-${names.size}` : folder);
+    const path = inSandbox(volume.containerPath);
+    if (paths.has(path) && !('persistent' in volume)) continue;
+    paths.add(path);
+    const taken = [...names.values()];
+    let name = folder;
+    for (let number = names.size; taken.includes(name); number++) name = `${folder}-${number}`;
+    names.set(volume, name);
   }
   return names;
 }
@@ -87,7 +98,7 @@ function fromSandbox(
     const configMap = { name: `${nameOf(app.id)}-${name}`, ...(file.executable && { defaultMode: 0o755 }) };
     say(
       'container.volumes',
-      `${volume.containerPath} was fetched, and is read-only now. Download ${file.uri}, and run: kubectl create configmap ${configMap.name} --from-file=file=${shellWord(posix.basename(path))}`,
+      `${volume.containerPath} was fetched, and is read-only now. Download ${withoutSecrets(file.uri)}, and run: kubectl create configmap ${configMap.name} --from-file=file=${shellWord(posix.basename(path))}`,
     );
     return { storage: { kind: 'volume', name, source: { configMap } }, mount: { subPath: 'file', readOnly: true } };
   }
@@ -117,7 +128,7 @@ function storageOf(
     const claimName = nameOf(volume.external.name ?? name);
     say(
       'container.volumes',
-      `The external volume ${JSON.stringify(volume.external)} became the claim '${claimName}': create it, with a storage class that has the data.`,
+      `The external volume ${JSON.stringify(withoutSecrets(volume.external))} became the claim '${claimName}': create it, with a storage class that has the data.`,
     );
     return {
       storage: { kind: 'volume', name, source: { persistentVolumeClaim: { claimName } } },

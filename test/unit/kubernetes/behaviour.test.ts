@@ -246,3 +246,91 @@ it('MAX_PER is a limit, however few nodes there are', async () => {
     topologySpreadConstraints: [{ maxSkew: 2, minDomains: 100_000, whenUnsatisfiable: 'DoNotSchedule' }],
   });
 });
+
+describe('warnings', () => {
+  const password = 'hunter2';
+  const uri = `https://me:${password}@files.test/app.conf`;
+  const external = { name: 'disk', provider: 'dvdi', options: { 'dvdi/driver': 'x', 'dvdi/password': password } };
+
+  it.each<[string, Json]>([
+    ['fetch', app({ fetch: [{ uri }] })],
+    ['Download', app({ fetch: [{ uri }] }, { volumes: [{ containerPath: '/a', hostPath: 'app.conf', mode: 'RO' }] })],
+    ['parameters', app({}, { docker: { image: 'a', parameters: [{ key: 'env', value: `PASSWORD=${password}` }] } })],
+    ['external', app({}, { volumes: [{ containerPath: '/a', mode: 'RW', external }] })],
+  ])('about %s have no password', async (word, definition) => {
+    const { converted, said } = await look(definition);
+    expect(said).toContain(word);
+    expect(manifestText(converted)).not.toContain(password);
+  });
+
+  it('about labels have no password', async () => {
+    const { said } = await look(app({ labels: { HAPROXY_0_AUTH: `realm:me:${password}`, 'db password': password } }));
+    expect(said).toMatch(/db password.*HAPROXY_0_AUTH/s);
+    expect(said).not.toContain(password);
+  });
+
+  it.each<[Json, boolean]>([
+    [app({ cmd: 'cd $MESOS_SANDBOX' }), true],
+    [app({}, { volumes: [{ containerPath: '/run', hostPath: 'run', mode: 'RW' }] }), true],
+    [app({ cmd: 'mkdir work && serve' }, mesos), true],
+    [pod({ exec: { command: { shell: 'mkdir work && serve' } } }), true],
+    [app({ cmd: 'mkdir work && serve' }), false],
+    [app({}, mesos), false],
+  ])('say that the sandbox outlasts a restart, if it is used (%#)', async (definition, expected) => {
+    expect((await look(definition)).said.includes('its files stay')).toBe(expected);
+  });
+
+  it('name the longer grace period where a replacement waits for it', async () => {
+    const stateful = (fields: Fields) => look(app(fields, { volumes: [data] }));
+    expect((await stateful({})).said).toContain('killed after 30 s');
+    expect((await stateful({ taskKillGracePeriodSeconds: 3 })).said).not.toContain('30 s');
+  });
+
+  it('name old addresses in the command of a health check', async () => {
+    const shell = 'ping db.marathon.mesos';
+    const ofApp = app({ healthChecks: [{ protocol: 'COMMAND', command: { value: shell } }] });
+    for (const definition of [ofApp, pod({ healthCheck: { exec: { command: { shell } } } })])
+      expect((await look(definition)).said).toContain('db.marathon.mesos is unknown');
+  });
+});
+
+describe('a VIP', () => {
+  const withVip = (VIP_0: string, fields: Fields) =>
+    look(app({ portDefinitions: [{ port: 0, labels: { VIP_0 } }], ...fields }));
+
+  it('without a slash is a name too', async () => {
+    const { env } = await withVip('db:5432', { env: { DB: 'db.marathon.l4lb.thisdcos.directory:5432' } });
+    expect(env.DB).toBe('web:5432');
+  });
+
+  it.each(['db:5432', '', '('])('%j leaves other text as it is', async (vip) => {
+    expect((await withVip(vip, { env: { OTHER: 'mongodb:5432' } })).env.OTHER).toBe('mongodb:5432');
+  });
+
+  it('that is an address is replaced in variables, and reported in commands', async () => {
+    const { env, said } = await withVip('10.1.2.3:80', { cmd: 'ask 10.1.2.3:80', env: { AT: '10.1.2.3:80' } });
+    expect(env.AT).toBe('web:80');
+    expect(said).toContain('cmd: 10.1.2.3:80 is web:80 now.');
+  });
+});
+
+it('an Ingress leads to the TCP entry of a port with both protocols, which has a valid name', async () => {
+  const portDefinitions = [{ port: 0, name: 'web-server-main', protocol: 'udp,tcp' }];
+  const { ports, converted } = await look(app({ portDefinitions, labels: { HAPROXY_0_VHOST: 'a.test' } }));
+  expect(ports).toMatchObject([{ protocol: 'UDP' }, { name: 'web-server-tcp' }]);
+  expect(JSON.stringify(converted.manifests.at(-1))).toContain('"port":{"name":"web-server-tcp"}');
+});
+
+describe('names of volumes', () => {
+  const host = (containerPath: string) => ({ containerPath, hostPath: '/srv', mode: 'RW' });
+
+  it("don't count a volume that is left out, as in earlier releases", async () => {
+    const { workload } = await look(app({}, { volumes: [host('/a/data'), host('/a/data'), data] }));
+    expect(workload).toMatchObject({ volumeClaimTemplates: [{ metadata: { name: 'data-1' } }] });
+  });
+
+  it('are distinct', async () => {
+    const { pod } = await look(app({}, { volumes: ['/data-2', '/a/data', '/b/data'].map(host) }));
+    expect(pod).toMatchObject({ volumes: [{}, { name: 'data-2' }, { name: 'data' }, { name: 'data-3' }] });
+  });
+});
