@@ -38,9 +38,15 @@ function placeOf({ agentHostname: host = '', containers, localVolumes }: PodInst
   return { host, ports, state: (lost ?? containers[0])?.status, localVolumes };
 }
 
-/** Whether as many instances run as requested, each with all of its containers. */
+/** Marathon lets a container exit with 0 while others go on. Source: core/instance/Instance.scala of Marathon. */
+function unfinished({ containers }: PodInstanceStatus): PodInstanceStatus['containers'] {
+  const others = containers.filter(({ status }) => status !== 'TASK_FINISHED');
+  return others.some(({ termination }) => !termination) ? others : containers;
+}
+
+/** Whether as many instances run as requested, each with all of its unfinished containers. */
 function isPodWell({ instances, spec }: PodStatus): boolean {
-  const whole = instances.filter(({ containers }) => containers.every(({ status }) => status === 'TASK_RUNNING'));
+  const whole = instances.filter((each) => unfinished(each).every(({ status }) => status === 'TASK_RUNNING'));
   return whole.length >= spec.scaling.instances;
 }
 
@@ -48,8 +54,8 @@ function isPodWell({ instances, spec }: PodStatus): boolean {
  * Reports the container that failed: the others were stopped because of it, and the next ones may already be starting.
  */
 function ended(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefined {
-  const now = pod.instances.flatMap(({ containers }) =>
-    containers.flatMap(({ containerId, status, termination }) =>
+  const now = pod.instances.flatMap((instance) =>
+    unfinished(instance).flatMap(({ containerId, status, termination }) =>
       termination && containerId !== undefined ? [{ containerId, state: status, message: termination.message }] : [],
     ),
   );

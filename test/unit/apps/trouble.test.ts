@@ -334,6 +334,16 @@ describe('why a pod is not running', () => {
     ]);
   });
 
+  it('is not a container that exited with 0, unless all did', async () => {
+    const termination = { exitCode: 0, message: 'Command exited with status 0' };
+    const setup = { name: 'setup', status: 'TASK_FINISHED', containerId: 'mail.instance-1.setup.1', termination };
+    expect(await why(pod([setup, { name: 'web', status: 'TASK_RUNNING' }]))).toEqual([]);
+    expect(await why(pod([setup, { name: 'web', status: 'TASK_STARTING' }]))).toEqual([
+      expect.not.stringContaining('exited'),
+    ]);
+    expect(await why(pod([setup]))).toEqual([expect.stringContaining('setup exited with 0')]);
+  });
+
   it('is told by the container that failed, not by those that were ended with it or are starting again', async () => {
     const end = (name: string, state: string, message: string) => ({
       name,
