@@ -1,3 +1,6 @@
+/** How many of a task's last lines may hold its error: Node.js follows one with its stack and all of its fields. */
+export const consideredLines = 40;
+
 /** The most informative line: after the reason, programs often print a stack trace or their version. */
 export function informativeLine(lines: readonly string[]): string | undefined {
   return (
@@ -5,4 +8,12 @@ export function informativeLine(lines: readonly string[]): string | undefined {
     lines.find((line) => /^npm (error|ERR!) (?!code|syscall|path|errno|command|signal)\S+ \S/.test(line)) ??
     lines.at(-1)
   );
+}
+
+/** The last `count` lines, preceded by the most informative one and `…` if that is further up. */
+export function excerptOf(lines: readonly string[], count: number): string[] {
+  const last = lines.slice(-count);
+  const informative = informativeLine(lines.slice(-consideredLines));
+  if (informative === undefined || last.includes(informative)) return last;
+  return lines.at(-count - 1) === informative ? [informative, ...last] : [informative, '…', ...last];
 }

@@ -1,4 +1,5 @@
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import { excerptOf } from '../../support/informative-line.ts';
 import { sizeText } from '../../support/size-text.ts';
 
 export interface Piece {
@@ -51,13 +52,13 @@ export function withoutAgentLines(text: string): string {
   return text.replace(new RegExp(agentLine, 'gm'), '');
 }
 
-/** The last lines that a task wrote to stderr or, if there are none, to stdout. */
+/** The last lines that a task wrote to stderr or, if there are none, to stdout, with its error if that is further up. */
 export async function lastLines(read: ReadFile, count: number): Promise<string[]> {
   for (const file of ['stderr', 'stdout']) {
     const { offset: size } = await read(file, -1);
     const { data } = await read(file, Math.max(0, size - maxReadBytes));
     const lines = data.split('\n').filter((line) => line.trim() !== '' && !agentLine.test(line));
-    if (lines.length > 0) return lines.slice(-count);
+    if (lines.length > 0) return excerptOf(lines, count);
   }
   return [];
 }

@@ -1,4 +1,5 @@
 import { withoutAgentLines } from '../../apps/tasks/files.ts';
+import { excerptOf } from '../../support/informative-line.ts';
 import type { TaskOutput } from './task-output.ts';
 
 /** Together about a screen. */
@@ -66,6 +67,8 @@ function shareLines(sections: readonly Section[]): number[] {
 
 function sectionLines({ app, stream, lines }: Section, count: number): string[] {
   const cut = (line: string) => (line.length > longestLine ? `${line.slice(0, longestLine)}…` : line);
-  const head = `${stream} of ${app}${count < lines.length ? `, last ${count} lines` : ''}:`;
-  return [head, ...lines.slice(-count).map((line) => `  ${cut(line)}`)];
+  const shown = excerptOf(lines, count);
+  const part = `, ${shown.length > count ? 'an error and the ' : ''}last ${count} lines`;
+  const head = `${stream} of ${app}${count < lines.length ? part : ''}:`;
+  return [head, ...shown.map((line) => `  ${cut(line)}`)];
 }

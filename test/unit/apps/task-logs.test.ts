@@ -171,3 +171,12 @@ it('the last lines of a task are its own, not those about what was fetched for i
   };
   expect(await lastTaskLines(mesos, 'a', 3)).toEqual(['no database']);
 });
+
+it("a crashed task's last lines have its error, even if a long stack follows it", async () => {
+  const error = "Error: Cannot find module './config'";
+  const stack = Array.from({ length: 25 }, (_, i) => `    at frame${i}`);
+  const { read } = files(Buffer.from(['  throw err;', error, ...stack, 'Node.js v20.20.2', ''].join('\n')));
+  const mesos = { sandbox: async () => sandbox, read };
+  expect(await lastTaskLines(mesos, 'a', 2)).toEqual([error, '…', '    at frame24', 'Node.js v20.20.2']);
+  expect(await lastTaskLines(mesos, 'a', 26)).toEqual([error, ...stack, 'Node.js v20.20.2']);
+});

@@ -39,6 +39,17 @@ describe("the output in a failed test's summary", () => {
     expect(lines.at(-1)).toBe('  line 500');
   });
 
+  it('has the error that lies above the last lines', () => {
+    const error = 'error: relation "note" does not exist';
+    const lines = lastOutput([output('web', 'stderr', `${error}\n${numbered(30)}`)], startedAt);
+    expect(lines.slice(0, 4)).toEqual([
+      'stderr of /web, an error and the last 24 lines:',
+      `  ${error}`,
+      '  …',
+      '  line 7',
+    ]);
+  });
+
   it('prefers what was written during the test, and leaves out tasks that ended before it', () => {
     const old = [...'abcdefg'].map((app) => output(app, 'stderr', 'started', { writtenAt: 500 }));
     const ended = output('earlier', 'stderr', 'of another test', { endedAt: 900 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { lastLinePath } from '../../../protocols/marathon/activity.ts';
 import { readRegular } from '../../../support/files.ts';
 import type { Route } from '../../../support/http-server.ts';
-import { informativeLine } from '../../../support/informative-line.ts';
+import { consideredLines, informativeLine } from '../../../support/informative-line.ts';
 import { redact } from '../../../support/redact.ts';
 import { terminalText } from '../../../support/terminal-text.ts';
 import type { Agent } from '../agent.ts';
@@ -11,7 +11,6 @@ import { endedExecutorsOf, executorsOf } from '../records.ts';
 import type { Files } from './files.ts';
 
 const tailBytes = 8192;
-const consideredLines = 20;
 const mostLength = 200;
 
 /** For Marathon's record of crashes. */
