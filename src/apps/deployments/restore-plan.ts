@@ -94,6 +94,10 @@ function describeMismatch(wanted: StoredVersion, folder: SourceFolder): SourceMi
 export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
   const [commit, changes] = commitOf(wanted)?.split('-dirty.') ?? [];
   if (!commit) return 'Check out the files that you want, then run `devcluster deploy`.';
+  if (git && (git.commit === commit || git.version.startsWith(commit)))
+    return changes === undefined
+      ? 'Stash your changes, including untracked files, then run `devcluster deploy`.'
+      : "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.";
   const place = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : shellWord(path)}`;
   const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
   const lost = changes === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";

@@ -14,8 +14,7 @@ export async function run(context: Context<'down'>): Promise<void> {
     const removed = await downAll(clusters, options);
     const hadData = names.length > 0 && !options.keepData;
     const none = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
-    const data = options.keepData ? 'Their data is kept for the next `up`.' : 'Their data is deleted.';
-    context.output.result({ removed }, removed.length > 0 ? `Removed ${removed.join(', ')}. ${data}` : none);
+    context.output.result({ removed }, removed.length > 0 ? describeRemovals(removed, options.keepData) : none);
     return;
   }
   const name = await clusterName(context);
@@ -23,6 +22,11 @@ export async function run(context: Context<'down'>): Promise<void> {
   const before = await clusters.records.read(name).catch(() => undefined);
   const removed = await down(clusters, name, options);
   context.output.result({ name, removed }, describeRemoval(name, removed, before?.phase === 'kept', options.keepData));
+}
+
+export function describeRemovals(names: readonly string[], keepData: boolean): string {
+  const fate = keepData ? 'kept for the next `up`' : 'deleted';
+  return `Removed ${names.join(', ')}. ${names.length === 1 ? 'Its' : 'Their'} data is ${fate}.`;
 }
 
 function describeRemoval(name: string, removed: boolean, wasKept: boolean, keepData: boolean): string {

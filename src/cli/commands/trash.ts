@@ -1,3 +1,4 @@
+import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData, type Removal } from '../../apps/trash/removals.ts';
 import { type ClusterDestination, clusterApps, withTimeout } from '../../operations/destination.ts';
@@ -111,10 +112,16 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
       id === undefined && own.length > 0
         ? `${app} has been restored since its last removal`
         : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
-    const hint = `\`devcluster trash\` lists what it has${own.length > 0 ? '; choose with --id' : ''}.`;
-    throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint });
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint: notInTrashHint(trash.removals, app) });
   };
   const restored = await restoreApp(context, destination, { app, choose }, await deployOptions(context, destination));
   const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
   context.output.result(restored, `restored: ${app} runs with its data${instances}`);
+}
+
+export function notInTrashHint(removals: readonly Removal[], app: string): string {
+  const has = (id: string) => removals.some((each) => each.app === id && hasData(each));
+  if (has(app)) return '`devcluster trash` lists what it has; choose with --id.';
+  const entry = `${catalogGroup}${app}`;
+  return has(entry) ? `Did you mean ${restoreCommand(entry)}?` : '`devcluster trash` lists what it has.';
 }
