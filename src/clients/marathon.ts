@@ -1,7 +1,12 @@
 import type { Readable } from 'node:stream';
 import { eventData } from '../protocols/event-stream.ts';
 import { endWithLeader } from '../protocols/leading-stream.ts';
-import { type Activity, type ActivityQuery, activityRequest } from '../protocols/marathon/activity.ts';
+import {
+  type Activity,
+  type ActivityQuery,
+  activityRequest,
+  definitionRollbackParameter,
+} from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage } from '../protocols/marathon/definition/explain.ts';
 import { findMarathonLeader } from '../protocols/marathon/leader.ts';
 import type { PodJson, PodStatus, QueuePodItem } from '../protocols/marathon/pods.ts';
@@ -41,6 +46,8 @@ interface QueuedPod extends QueuePodItem {
 export interface Force {
   /** Cancels deployments that lock the app. */
   force?: boolean;
+  /** Tells the embedded Marathon's record that an earlier definition is put, with labels for other files. */
+  isDefinitionRollback?: boolean;
 }
 
 /** Marathon's REST API, for the real one and the embedded one alike. Errors are {@link DevclusterError}s. */
@@ -120,7 +127,9 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
     return { deploymentId: String(headers['marathon-deployment-id']), version: json?.version ?? '' };
   };
   const query = (options: Force | undefined, more = '') => {
-    const parameters = [more, options?.force === undefined ? '' : `force=${options.force}`].filter(Boolean).join('&');
+    const force = options?.force === undefined ? '' : `force=${options.force}`;
+    const rollback = options?.isDefinitionRollback ? `${definitionRollbackParameter}=true` : '';
+    const parameters = [more, force, rollback].filter(Boolean).join('&');
     return parameters ? `?${parameters}` : '';
   };
   const client: MarathonClient = {

@@ -44,13 +44,16 @@ function describeCrash({ message, line }: Pick<CrashActivity, 'message' | 'line'
   return `${describeEnd(message)}${line ? `: \`${line}\`` : ''}`;
 }
 
-function describeChange({ type, app, instances, commit, state, failure }: ChangeActivity): ActivityText {
+function describeChange(change: ChangeActivity): ActivityText {
+  const { type, app, instances, commit, isDefinitionOnly, state, failure } = change;
   const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`;
   const source = commit ? ` of commit ${shortCommit(commit)}` : '';
   const what =
     {
       deployment: `deployment${source}`,
-      rollback: `rollback${source.replace('of', 'to')}`,
+      rollback: isDefinitionOnly
+        ? `rollback of the definition${source && ` (with the files${source})`}`
+        : `rollback${source.replace('of', 'to')}`,
       scaling: `scaling to ${count}`,
     }[type as string] ?? type;
   if (failure) return { subject: app, text: `${what} failed: ${describeEnd(failure)}`, tone: 'bad' };

@@ -66,16 +66,18 @@ export function createApp(text: string): Promise<unknown> {
 }
 
 /** Fields that the definition leaves out get their defaults. */
-export function replaceApp(id: string, text: string, force: boolean): Promise<unknown> {
-  return change(id, force, (anyway) => sendJson('PUT', `${appPath(id)}?partialUpdate=false&force=${anyway}`, text));
+export function replaceApp(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
+  return change(id, force, (anyway) =>
+    sendJson('PUT', `${appPath(id)}?partialUpdate=false&force=${anyway}${query}`, text),
+  );
 }
 
 export function createPod(text: string): Promise<unknown> {
   return sendJson('POST', 'marathon/v2/pods', text);
 }
 
-export function replacePod(id: string, text: string, force: boolean): Promise<unknown> {
-  return change(id, force, (anyway) => sendJson('PUT', `${podPath(id)}?force=${anyway}`, text));
+export function replacePod(id: string, text: string, force: boolean, query = ''): Promise<unknown> {
+  return change(id, force, (anyway) => sendJson('PUT', `${podPath(id)}?force=${anyway}${query}`, text));
 }
 
 /** Resets the launch delay of an app whose tasks failed too often. */

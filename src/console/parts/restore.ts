@@ -7,12 +7,15 @@ import {
   type SourceMismatch,
   type StoredVersion,
 } from '../../apps/deployments/restore-plan.ts';
+import { definitionRollbackParameter } from '../../protocols/marathon/activity.ts';
 import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';
 import { messageOf } from '../data/requests.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
 import { add, perform } from './notices.tsx';
+
+const relabelling = `&${definitionRollbackParameter}=true`;
 
 /** Restores a version of an app or pod. A browser can't see the files of one that runs from a folder, and says so. */
 export async function restore(current: StoredVersion, version: string): Promise<void> {
@@ -31,7 +34,7 @@ export async function restore(current: StoredVersion, version: string): Promise<
   const isDone = await perform(`${id} goes back to ${formatDate(version)}`, (force) => {
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
     const text = JSON.stringify(plan.kind === 'stored' ? wanted : plan.definition);
-    return (isPod ? replacePod : replaceApp)(id, text, force);
+    return (isPod ? replacePod : replaceApp)(id, text, force, plan.kind === 'relabelled' ? relabelling : '');
   });
   if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
 }
@@ -51,7 +54,8 @@ export async function undo(deployment: string, ids: readonly string[], title: st
       if (plan.kind === 'stored') continue;
       if (plan.mismatch) warn(plan.mismatch);
       // Replacing a deployment of several apps would leave the others half done.
-      if (ids.length === 1) await (isPod ? replacePod : replaceApp)(current.id, JSON.stringify(plan.definition), true);
+      if (ids.length === 1)
+        await (isPod ? replacePod : replaceApp)(current.id, JSON.stringify(plan.definition), true, relabelling);
     }
   });
 }

@@ -171,7 +171,7 @@ function createChanges(marathon: Marathon, loop: Loop, store: StateStore, activi
     const made = last.then(() => inTurns(makeChange(marathon, change)));
     last = made.catch(() => {});
     const result = await made;
-    if (result.ok) activity.onChange(result.value, change.isRollback === true);
+    if (result.ok) activity.onChange(result.value, change);
     // The deployment waits for the store too, and must begin before the caller continues.
     loop.settle();
     if (result.ok) await store.flushed();

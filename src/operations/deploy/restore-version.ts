@@ -33,5 +33,5 @@ export async function planRollback(
       { hint: mismatch.hint, details: { version, folder: folder?.path } },
     );
   if (mismatch) progress.warn(`only the definition is restored: ${mismatch.message}. ${mismatch.hint}`);
-  return { ...deployment, change: (force) => marathon.putApp(definition, force) };
+  return { ...deployment, change: (force) => marathon.putApp(definition, { ...force, isDefinitionRollback: true }) };
 }

@@ -87,6 +87,7 @@ async function revert(
   run: Run,
 ): Promise<void> {
   const relabellings = changesOf(marathon, { apps: [...relabelled], groups: [] });
+  const relabelling = { force: true, isDefinitionRollback: true };
   const others = apps.filter((app) => !relabelled.some(({ id }) => id === app));
   const cancel = async () => (await marathon.cancelDeployment(deployment))!;
   try {
@@ -100,11 +101,11 @@ async function revert(
       }
     for (let next = relabellings.shift(); next; next = relabellings.shift()) {
       const { change } = next;
-      await run(next.apps, () => change({ force: true }));
+      await run(next.apps, () => change(relabelling));
     }
   } catch (failure) {
     // The labels must be true even if the apps don't run.
-    for (const { change } of relabellings) await change({ force: true });
+    for (const { change } of relabellings) await change(relabelling);
     throw failure;
   }
 }

@@ -7,6 +7,12 @@ export const activityPath = '/devcluster/activity';
 /** Where the embedded agent answers `{"line"}` with the most informative of a task's last lines, without secrets. */
 export const lastLinePath = '/devcluster/last-line';
 
+/**
+ * A query parameter for PUT of apps and pods, which upstream ignores: the change restores an earlier definition, with
+ * labels for other files than that ran. Only the record uses it.
+ */
+export const definitionRollbackParameter = 'devclusterRollback';
+
 /** A change of an app or pod. */
 export interface ChangeActivity {
   type: 'deployment' | 'rollback' | 'restart' | 'scaling' | 'removal';
@@ -15,6 +21,8 @@ export interface ChangeActivity {
   version: Timestamp;
   instances?: number;
   commit?: string;
+  /** Set if a rollback didn't restore the files; `commit` is that of the files that run. */
+  isDefinitionOnly?: true;
   deployment?: string;
   /** As Marathon reports it; absent if unknown. */
   state?: 'running' | 'succeeded' | 'cancelled';

@@ -3,7 +3,10 @@ import { mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { readActivity } from '../../../src/apps/activity/read.ts';
 import { renewedLabels } from '../../../src/apps/source/folder.ts';
+import { createMarathonClient } from '../../../src/clients/marathon.ts';
+import { activityLine } from '../../../src/operations/activity.ts';
 import { type Deployment, runDeployment } from '../../../src/operations/deploy/deploy.ts';
 import { deployPlanned, planDeployment } from '../../../src/operations/deploy/plan.ts';
 import { planRollback } from '../../../src/operations/deploy/restore-version.ts';
@@ -56,6 +59,10 @@ async function project(id: string) {
     rollback: async (to?: string) => run(await planRollback(context, marathon, id, to)),
     follow: (hint = '') => execSync(/`(git .*?)`/.exec(hint)?.[1] ?? 'false', { stdio: 'ignore' }),
     answers: (text: string) => expect.poll(() => readFile(join(cwd, 'answer'), 'utf8')).toBe(`${text}\n`),
+    events: async () =>
+      (await readActivity(createMarathonClient({ urls: [mesos.marathon.url] }), { app: id })).entries.map(
+        (entry) => activityLine(entry, undefined).text,
+      ),
     label: async () => (await marathon.app(id)).labels['devcluster.commit'],
   };
 }
@@ -86,7 +93,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
   });
 
   test('gets its definition back with a warning, and the next deployment sees the other files', async () => {
-    const { commit, deploy, rollback, follow, answers, label, warnings } = await project('/both');
+    const { commit, deploy, rollback, follow, answers, label, warnings, events } = await project('/both');
     await commit('good', { env: { WORD: 'one' } });
     await deploy();
     const bug = await commit('bug', { env: { WORD: 'two' } });
@@ -95,6 +102,9 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     await rollback();
     await answers('bug one');
     expect(await label()).toBe(bug);
+    expect((await events()).at(-1)).toBe(
+      `rollback of the definition (with the files of commit ${bug.slice(0, 7)}): done`,
+    );
     expect(warnings).toEqual([expect.stringContaining(`which are at ${bug.slice(0, 7)}, not at`)]);
     follow(warnings[0]);
     await deploy();
@@ -102,7 +112,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
   });
 
   test('is labelled with the files that it runs after `deploy --rollback`, and after a restart', async () => {
-    const { marathon, commit, deploy, follow, answers, label } = await project('/failing');
+    const { marathon, commit, deploy, follow, answers, label, events } = await project('/failing');
     const good = await commit('good');
     await deploy();
     const bug = await commit('bug', { cpus: 1000 });
@@ -111,6 +121,10 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(error).toMatchObject({ code: 'ROLLED_BACK', hint: expect.stringContaining('The earlier definition runs') });
     await answers('bug');
     expect(await label()).toBe(bug);
+    expect((await events()).slice(2)).toEqual([
+      expect.stringMatching(`^rollback to commit ${good.slice(0, 7)}(: done)?$`),
+      `rollback of the definition (with the files of commit ${bug.slice(0, 7)}): done`,
+    ]);
     follow(error.hint);
     expect(await renewedLabels(await marathon.app('/failing'))).toMatchObject({ 'devcluster.commit': good });
     await deploy();

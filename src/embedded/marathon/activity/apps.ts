@@ -1,6 +1,7 @@
 import { type ActivityEntry, type ChangeActivity, exitCodeOf } from '../../../protocols/marathon/activity.ts';
 import { sourceLabels } from '../../../protocols/marathon/source-labels.ts';
 import { redact } from '../../../support/redact.ts';
+import type { Change } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
 import { definitionOf } from '../core/specs.ts';
 import type { Marathon } from '../core/state.ts';
@@ -20,15 +21,27 @@ type EventOf<T> = Extract<EventContent, { eventType: T }>;
 const mostMessageLength = 300;
 
 /** Call it when a change is accepted, before its deployment changes any instance. */
-export function recordChange(log: ActivityLog, marathon: Marathon, plan: DeploymentPlan, isRollback: boolean): void {
+export function recordChange(log: ActivityLog, marathon: Marathon, plan: DeploymentPlan, change: Change): void {
+  const { isRollback = false, isDefinitionRollback = false } = change;
   const affected = new Set(affectedApps(plan));
   for (const { before, after } of plan.differences) {
     const spec = after ?? before;
     if (!spec || !affected.has(spec.id)) continue;
     if (before) recordFailure(log, marathon, before, true);
-    const type = typeOfChange(before, after, isRollback);
-    add(log, { ...changeTo(spec), type, deployment: plan.id, state: 'running' });
+    if (before && after && isDefinitionRollback) continueRollback(log, before, after);
+    const type = typeOfChange(before, after, isRollback || isDefinitionRollback);
+    const scope = isDefinitionRollback && { isDefinitionOnly: true as const };
+    add(log, { ...changeTo(spec), type, ...scope, deployment: plan.id, state: 'running' });
   }
+}
+
+/** A rollback whose labels are corrected isn't cancelled: the entry of the correction says how it ends. */
+function continueRollback(log: ActivityLog, before: RunSpec, after: RunSpec): void {
+  const last = changesOf(log, before).at(-1);
+  if (last?.type !== 'rollback' || last.state === 'succeeded') return;
+  if (isUpgrade(before, { ...after, labels: before.labels })) return;
+  delete last.state;
+  touch(log, last);
 }
 
 function typeOfChange(before: RunSpec | undefined, after: RunSpec | undefined, isRollback: boolean) {

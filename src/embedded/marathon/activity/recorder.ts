@@ -15,6 +15,7 @@ import { messageOf } from '../../../support/errors.ts';
 import { httpCall } from '../../../support/http-client.ts';
 import type { Logger } from '../../../support/logger.ts';
 import type { Network } from '../../../support/network.ts';
+import type { Change } from '../core/changes.ts';
 import type { Marathon } from '../core/state.ts';
 import type { EventContent } from '../events.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
@@ -33,7 +34,7 @@ import { type StoredActivity, saveActivity } from './store.ts';
 
 /** Keeps the record of what happened while this Marathon leads. It only observes: scheduling never waits for it. */
 export interface Recorder {
-  onChange(plan: DeploymentPlan, isRollback: boolean): void;
+  onChange(plan: DeploymentPlan, change: Change): void;
   onEvent(event: EventContent): void;
   onMesosEvent(event: SchedulerEvent): void;
   /** Brings the record up to date, and hands it to the writer. */
@@ -106,7 +107,7 @@ export function createRecorder(options: RecorderOptions): Recorder {
   const { activity } = state;
   recordLeader(activity, 'marathon', options.address);
   return {
-    onChange: guarded((plan, isRollback) => recordChange(activity, marathon(), plan, isRollback)),
+    onChange: guarded((plan, change) => recordChange(activity, marathon(), plan, change)),
     onEvent: guarded((event) => takeEvent(state, event)),
     onMesosEvent: guarded((event) => takeMesosEvent(state, event)),
     async update({ app = '/', type }) {

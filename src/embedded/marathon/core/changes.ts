@@ -24,6 +24,8 @@ export interface Change {
   readonly force?: boolean;
   /** Whether it restores earlier definitions, for the record of what happened. */
   readonly isRollback?: boolean;
+  /** Likewise for a rollback that leaves the app's files as they are. */
+  readonly isDefinitionRollback?: boolean;
   /** Instances to end when scaling, by app. */
   readonly sentenced?: Readonly<Record<PathId, readonly string[]>>;
 }
