@@ -101,11 +101,10 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('finds its names in the cluster by Mesos-DNS', async () => {
-    const { stdout } = await place.run('exec', 'node-3', '--', 'getent', 'hosts', 'leader.mesos');
-    const leader = (await observed.status()).nodes.find(({ services }) =>
-      services.some(({ component, leader }) => component === 'mesos-master' && leader),
-    );
-    expect(stdout).toContain(made.nodes.find(({ name }) => name === leader?.name)!.address);
+    const leader = await observed.leader('mesos-master');
+    // Mesos-DNS learns of a leader a moment after its election.
+    const lookUp = async () => (await place.run('exec', 'node-3', '--', 'getent', 'hosts', 'leader.mesos')).stdout;
+    await expect.poll(lookUp).toContain(made.nodes.find(({ name }) => name === leader)!.address);
   });
 
   it('shows logs of nodes and of one service', async () => {

@@ -501,9 +501,12 @@ describe('logs', () => {
     const followed: string[] = [];
     const following = (async () => {
       const target = { node, component: 'marathon' as const };
-      for await (const line of runtime.logs(plan, target, { follow: true, tail: 0, signal: abort.signal }))
+      for await (const line of runtime.logs(plan, target, { follow: true, tail: 1, signal: abort.signal }))
         followed.push(line.text);
     })();
+    // The last line from before shows that following has begun.
+    await expect.poll(() => followed.length).toBeGreaterThan(0);
+    followed.length = 0;
     await httpCall(`${urlOf(plan, 'node-1', 'marathon')}/exit`, { method: 'POST' });
     await retry(async () => {
       expect(followed.some((text) => text.includes('lost leadership'))).toBe(true);

@@ -106,8 +106,8 @@ describe('other data', () => {
     await write('pod.json', pod('node-2'));
     await place.json('deploy', 'pod.json');
     expect((await place.run('trash', 'empty', '')).code).toBe(2);
-    let changes = 4;
-    await restoreUntil(changes);
+    let changes = 1;
+    for (; changes <= 4; changes++) await restoreUntil(changes);
     expect((await place.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
