@@ -2,17 +2,18 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { httpJson } from '../../src/support/http-client.ts';
+import { signalPid } from '../../src/support/process.ts';
 import { until } from '../support/eventually.ts';
 import { processesBelow } from '../support/task-processes.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { type AppDocument, observeInProcess, type Status } from './observe.ts';
+import { type AppDocument, observe, type Status } from './observe.ts';
 
 let place: Workplace;
-let observed: ReturnType<typeof observeInProcess>;
+let observed: ReturnType<typeof observe>;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  observed = observeInProcess(place);
+  observed = observe(place);
   const result = await place.run('up');
   expect(result.code, result.stderr).toBe(0);
 });
@@ -69,10 +70,11 @@ describe('a laptop that was suspended', () => {
     await untilHelloRuns();
     const before = (await observed.hello())!.tasks.map(({ id }) => id).sort();
     const pids = [...(await observed.hosts()), ...(await processesBelow(place.stateHome)).map(({ pid }) => pid)];
-    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    // Health checks may have ended since.
+    for (const pid of pids) signalPid(pid, 'SIGSTOP');
     // Longer than every session and ping in the development timing, since this test is about being suspended.
     await new Promise((resolve) => setTimeout(resolve, 7000));
-    for (const pid of pids) process.kill(pid, 'SIGCONT');
+    for (const pid of pids) signalPid(pid, 'SIGCONT');
     await untilWhole();
     expect((await observed.hello())!.tasks.map(({ id }) => id).sort()).toEqual(before);
   });
@@ -171,7 +173,7 @@ describe('clean-up', () => {
     process.kill(first!, 'SIGKILL');
     process.kill(second!, 'SIGSTOP');
     const [task] = await processesBelow(place.stateHome);
-    if (task) process.kill(task.pid, 'SIGKILL');
+    if (task) signalPid(task.pid, 'SIGKILL');
     expect((await place.run('down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
   });
