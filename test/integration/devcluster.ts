@@ -27,6 +27,11 @@ export interface Workplace {
   run(...args: string[]): Promise<Result>;
   /** Runs with --json; fails the test with all output when the exit code isn't 0. */
   json<T = Record<string, never>>(...args: string[]): Promise<T>;
+  /**
+   * Like `json`, for commands that only read. Their code runs in this process, unless the workplace has its own user,
+   * namespace, Node.js or package.
+   */
+  query<T = Record<string, never>>(...args: string[]): Promise<T>;
   /** Starts a command without waiting for it; `input` is its standard input. */
   start(
     args: readonly string[],
@@ -116,6 +121,13 @@ export async function createWorkplace(
     if (options.logs && args.some((word) => ['down', 'prune', 'up'].includes(word))) await readLogs();
     return start(args).ended;
   };
+  const json: Workplace['json'] = async (...args) => {
+    const result = await run(...args, '--json');
+    if (result.code !== 0)
+      throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}\n${result.stderr}`);
+    return JSON.parse(result.stdout);
+  };
+  const needsProcess = Boolean(options.uid !== undefined || options.prefix?.length || options.node || options.bin);
   return {
     stateHome,
     folder,
@@ -123,11 +135,9 @@ export async function createWorkplace(
     run,
     start,
     environment,
-    async json(...args) {
-      const result = await run(...args, '--json');
-      if (result.code !== 0)
-        throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}\n${result.stderr}`);
-      return JSON.parse(result.stdout);
+    json,
+    async query(...args) {
+      return needsProcess ? json(...args) : (await import('./in-process.ts')).jsonInProcess(args, folder, environment);
     },
     leftovers: () => processesNaming(stateHome),
     takeUncaught: () => readLogs().then(uncaught.take),
