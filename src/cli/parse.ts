@@ -66,9 +66,10 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
     .configureHelp({ subcommandTerm: (command) => command.name(), formatHelp: commandsFirst });
   program.addOption(new Option('-V, --version', 'print the version'));
   for (const spec of commands) {
-    const command = prepare(program.command(spec.name), spec.options)
-      .description(spec.summary)
-      .helpGroup(`${commandGroups[spec.group]}:`);
+    const command = program.command(spec.name).description(spec.summary).helpGroup(`${commandGroups[spec.group]}:`);
+    // The others are only listed; declaring their hundreds of options would slow down every start.
+    if (!argv.includes(spec.name)) continue;
+    prepare(command, spec.options);
     for (const argument of spec.arguments ?? []) addArgument(command, argument);
     if (spec.details) command.addHelpText('after', `\n${spec.details}`);
     if (spec.examples)

@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { type Answer, decode, encode, type RecordType } from 'dns-packet';
 import { DevclusterError, valueOr } from '../support/errors.ts';
 
@@ -25,7 +25,7 @@ export function askDns(
   return new Promise((resolve, reject) => {
     const id = Math.floor(Math.random() * 0xffff);
     const question = encode({ type: 'query', id, flags: 0x0100, questions: [{ type, name }] });
-    const socket = createSocket(isIPv6(server.host) ? 'udp6' : 'udp4');
+    const socket = createSocket(isIP(server.host) === 6 ? 'udp6' : 'udp4');
     let open = true;
     const end = (finish: () => void) => {
       if (!open) return;

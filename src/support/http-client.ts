@@ -169,8 +169,10 @@ function exchange(url: string, call: HttpCall): Promise<IncomingMessage> {
       ca: call.ca,
     };
     closeIdleConnections();
+    // Without a name, Node.js works one out for TLS even for plain HTTP, which compiles its large pattern for IPv6.
+    const plain = { ...options, servername: '' };
     const request: ClientRequest =
-      target.protocol === 'https:' ? startTlsRequest(target, options) : startRequest(target, options);
+      target.protocol === 'https:' ? startTlsRequest(target, options) : startRequest(target, plain);
     request.once('socket', noteUse);
     const { timeoutMs } = call;
     const timer =

@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { createServer, isIPv6, type Socket } from 'node:net';
+import { createServer, isIP, type Socket } from 'node:net';
 import type { Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -80,7 +80,7 @@ export async function startDnsServer(options: DnsServerOptions): Promise<DnsServ
   const { host, port, log } = options;
   const scope = createScope();
   try {
-    const udp = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
+    const udp = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
     scope.defer(() => new Promise<void>((resolve) => udp.close(() => resolve())));
     await new Promise<void>((resolve, reject) => {
       udp.once('error', reject);

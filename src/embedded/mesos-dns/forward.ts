@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
-import { isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import type { Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -148,7 +148,7 @@ function exchange(
       return;
     }
     if (network.isCut(resolver.port, resolver.host)) return fail(new Error('cut off'));
-    const socket = createSocket(isIPv6(resolver.host) ? 'udp6' : 'udp4');
+    const socket = createSocket(isIP(resolver.host) === 6 ? 'udp6' : 'udp4');
     let open = true;
     close = () => {
       if (open) socket.close();
