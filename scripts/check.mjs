@@ -4,7 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { root, runSteps } from './steps.mjs';
 
-const typesOf = (folder, name) => `tsc -p ${folder} --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
+// Each further checker repeats much of the others' work, and the other checks use the remaining cores.
+const typesOf = (folder, name) =>
+  `tsc -p ${folder} --checkers 1 --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
 const types = `${typesOf('.', 'types')} && ${typesOf('src/console', 'console-types')}`;
 
 export const checks = {
