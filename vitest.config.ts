@@ -7,7 +7,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 /**
- * The order of folders and files. Those of `main` stay together, since a worker only keeps its modules if the next file
+ * The order of folders and files. Those of a project stay together, since a worker only keeps its modules if the next file
  * is of the same project. Otherwise long files come first: at the end they would run alone, while cores are idle.
  */
 const order = [
@@ -27,6 +27,8 @@ export default defineConfig({
   test: {
     // Most tests wait for servers and timers for most of their time. Vitest alone would give two cores one worker.
     maxWorkers: 2 * availableParallelism(),
+    // Files of a project share the sources' modules, whose loading would take longer than many tests.
+    isolate: false,
     // These end a wait that is in vain, also on a busy machine. What is too slow, the benches tell.
     testTimeout: 60_000,
     hookTimeout: 60_000,
@@ -39,22 +41,18 @@ export default defineConfig({
         test: {
           name: 'main',
           include: ['test/{unit,conformance,fuzz,smoke}/**/*.test.ts'],
-          // One project without isolation shares the sources' modules, whose loading would take longer than the tests.
-          isolate: false,
           setupFiles: ['test/support/seed.ts'],
         },
       },
-      { extends: true, test: { name: 'browser', include: ['test/browser/**/*.test.ts'] } },
-      // These are isolated: the sources remember the keys of servers by addresses, which later clusters use again.
-      ...['integration', 'docker', 'meet'].map((name) => ({
-        extends: true as const,
+      {
+        extends: true,
         test: {
-          name,
-          include: [`test/${name}/**/*.test.ts`],
+          name: 'clusters',
+          include: ['test/{integration,docker,browser,meet}/**/*.test.ts'],
           testTimeout: 180_000,
           hookTimeout: 180_000,
         },
-      })),
+      },
     ],
   },
 });

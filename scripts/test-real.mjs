@@ -39,7 +39,7 @@ const { status } = spawnSync(
   process.execPath,
   [
     resolve(root, 'node_modules/vitest/vitest.mjs'),
-    ...['run', '--project', 'docker', 'test/docker/real-engine.test.ts'],
+    ...['run', 'test/docker/real-engine.test.ts'],
     ...['--reporter=default', '--reporter=json', `--outputFile.json=${resultsFile}`],
   ],
   {

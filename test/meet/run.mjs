@@ -19,7 +19,7 @@ if (!(minutes > 0) || !/^\d+$/.test(seed)) {
   process.exit(2);
 }
 console.log(`${minutes} minutes, seed ${seed}`);
-const { status } = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', '--project', 'meet'], {
+const { status } = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', 'test/meet/'], {
   cwd: new URL('../..', import.meta.url),
   stdio: 'inherit',
   env: {
