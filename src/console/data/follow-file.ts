@@ -46,8 +46,10 @@ export async function followFile(readOnce: ReadFile, file: string, options: Foll
     onText('');
     if (!live()) return;
     // The files API can't report new bytes.
-    await lookAgain(signal);
-    ({ offset: size } = await read(file, -1));
+    do {
+      await lookAgain(signal);
+      ({ offset: size } = await read(file, -1));
+    } while (size === offset && live() && !signal.aborted);
     // The file was truncated, as by a program that rotates its logs.
     if (size < offset) offset = 0;
   }

@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream';
 import { type HttpRequest, handled } from '../../support/http-server.ts';
 import { commonHeaders, contentPolicy } from './rules.ts';
 import type { ServiceCall } from './services.ts';
@@ -14,7 +13,8 @@ export async function passOn(
   ask: (call: ServiceCall) => Promise<IncomingMessage>,
 ): Promise<typeof handled> {
   const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  // Aborting creates an error with its stack, as `pipeline` does too: that is too slow for each of a page's requests.
+  response.once('close', () => response.writableFinished || gone.abort());
   const body = await request.body();
   const headers: Record<string, string> = {};
   for (const name of passed) if (request.headers[name] !== undefined) headers[name] = String(request.headers[name]);
@@ -32,8 +32,9 @@ export async function passOn(
   for (const [name, value] of Object.entries(commonHeaders)) response.setHeader(name, value);
   response.setHeader('Content-Security-Policy', contentPolicy);
   response.writeHead(answer.statusCode ?? 502);
-  response.flushHeaders();
-  pipeline(answer, response, () => {});
+  if (!answer.complete) response.flushHeaders();
+  response.once('close', () => answer.destroy());
+  answer.on('error', () => response.destroy()).pipe(response);
   return handled;
 }
 

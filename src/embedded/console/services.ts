@@ -100,7 +100,9 @@ export function createServices(settings: ConsoleSettings, network: Network): Ser
       for (const url of urls) {
         try {
           const answer = await open(`${url}/master/redirect`, signal ? { signal } : {}, { timeoutMs: redirectMs });
-          answer.destroy();
+          // Destroying it closes the connection, and this is asked before each request to the master.
+          if (answer.complete) answer.resume();
+          else answer.destroy();
           const location = redirection(answer);
           if (location !== undefined && keepsCredentials(location, url))
             return (master = new URL(location, url).origin);

@@ -57,6 +57,24 @@ describe("services' own APIs", () => {
     expect(await ask()).toEqual({ answeredBy: first.address });
   });
 
+  it('of the master are requested without a new connection each time', async () => {
+    const master = await startMaster();
+    const { url } = await startConsole({ mesos: [master.url] });
+    for (let i = 0; i < 10; i++) await httpJson(`${url}/api/mesos/flags`);
+    // A connection is only free a moment after its answer, so two may take turns.
+    expect(new Set(master.requests.map(({ raw }) => raw.socket)).size).toBeLessThanOrEqual(2);
+  });
+
+  it('end their streams on the one side when the other side does', async () => {
+    const marathon = await startMarathon();
+    const { url } = await startConsole({ marathon: [marathon.url] });
+    (await httpStream(`${url}/api/marathon/v2/events`)).destroy();
+    await eventually(() => expect(marathon.streams.size).toBe(0));
+    const stream = await httpStream(`${url}/api/marathon/v2/events`);
+    for (const each of marathon.streams) each.destroy();
+    await expect(finished(stream.resume())).rejects.toThrow('aborted');
+  });
+
   it("of agents are found by the agent's id", async () => {
     const agent = await startService(({ url }) => ({ status: 200, body: { url } }));
     const master = await startMaster();
