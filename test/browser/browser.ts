@@ -3,10 +3,27 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type Axe from 'axe-core';
-import type { Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { launch, program } from '../support/chromium.mjs';
+
+export const patienceMs = 60_000;
 
 const artifacts =
   process.env.DEVCLUSTER_TEST_ARTIFACTS ?? fileURLToPath(new URL('../../test-artifacts', import.meta.url));
+
+/** The pages of a context share one process, since starting it takes longer than most tests. */
+export const startBrowser = (): Promise<Browser> =>
+  launch(program, ['--renderer-process-limit=1', '--in-process-gpu', '--enable-features=NetworkServiceInProcess2']);
+
+/** A context whose process stays, with its compiled scripts, while pages are opened and closed. */
+export async function newContext(browser: Browser): Promise<BrowserContext> {
+  // Without a graphics card, an animation keeps a core busy.
+  const context = await browser.newContext({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce' });
+  // A busy machine takes long for each page.
+  context.setDefaultTimeout(patienceMs);
+  await context.newPage();
+  return context;
+}
 
 /** Saves a screenshot of the page. @returns the file */
 export async function keepPicture(page: Page, title: string): Promise<string> {

@@ -1,9 +1,9 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
-import { launch, program } from '../support/chromium.mjs';
+import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
-import { barriers, keepPicture, writeDefinition } from './browser.ts';
+import { barriers, keepPicture, startBrowser, writeDefinition } from './browser.ts';
 
 const checkout = {
   id: '/shop/checkout',
@@ -23,8 +23,8 @@ describe.skipIf(
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([launch(program), place.json('up', '--no-samples')]);
-    const { endpoints } = await place.json<{ endpoints: { marathon: string } }>('status');
+    [browser] = await Promise.all([startBrowser(), place.json('up', '--no-samples')]);
+    const { endpoints } = await place.query<{ endpoints: { marathon: string } }>('status');
     const headers = { 'Content-Type': 'application/json' };
     const made = await fetch(`${endpoints.marathon}/v2/apps`, {
       method: 'POST',
@@ -32,7 +32,7 @@ describe.skipIf(
       body: JSON.stringify(checkout),
     });
     expect(made.status, await made.text()).toBe(201);
-    page = await browser.newPage({ viewport: { width: 1100, height: 800 } });
+    page = await browser.newPage({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce' });
     page.on('pageerror', (error) => complaints.push(String(error)));
     page.on('console', (message) => {
       if (message.text().includes('Content Security Policy')) complaints.push(message.text());
@@ -57,7 +57,7 @@ describe.skipIf(
     });
 
   step('the first page shows which app is broken, and why', async () => {
-    const { url } = await place.json<{ url: string }>('open');
+    const { url } = await place.query<{ url: string }>('open');
     await page.goto(url);
     await page.getByRole('heading', { name: 'One app needs attention' }).waitFor();
     const reason = page.getByRole('listitem').filter({ hasText: '/shop/checkout' });

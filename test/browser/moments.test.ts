@@ -1,12 +1,23 @@
-import type { Browser, Page, Route } from 'playwright-core';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startBusyCluster, taskIdOf } from '../conformance/console/busy-cluster.ts';
 import { cleanUp, startConsole } from '../conformance/console/harness.ts';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
-import { launch, program } from '../support/chromium.mjs';
+import { program } from '../support/chromium.mjs';
 import { freePorts } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
-import { barriers, keepPicture, movesIn30Seconds, watchMoves, writeDefinition } from './browser.ts';
+import {
+  barriers,
+  keepPicture,
+  movesIn30Seconds,
+  newContext,
+  patienceMs,
+  startBrowser,
+  watchMoves,
+  writeDefinition,
+} from './browser.ts';
 
 const sleeper = { cmd: 'echo "I am $MESOS_TASK_ID"; exec sleep 1000', cpus: 0.1, mem: 32 };
 const web = (answer = 'hi') =>
@@ -20,9 +31,6 @@ const crashing = {
   backoffSeconds: 1,
   backoffFactor: 1,
 };
-
-// A busy machine takes long for each page.
-const patienceMs = 60_000;
 
 const chosenStart = (page: Page) => page.getByRole('combobox', { name: 'Start' }).inputValue();
 
@@ -46,43 +54,17 @@ describe.skipIf(
 )('the console', { timeout: 5 * patienceMs }, () => {
   let place: Workplace;
   let browser: Browser;
+  let context: BrowserContext;
   let marathon: string;
   let url: string;
   const open: Page[] = [];
-  /** The task whose output the watched pages show at first. */
-  let firstStart: string;
-  /** What they did in 30 s, while the first tests ran. */
-  let watching: ReturnType<typeof watchAndClose>;
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([launch(program), place.json('up', '--no-samples')]);
-    ({ url } = await place.json<{ url: string }>('open'));
-    marathon = (await place.json<{ endpoints: { marathon: string } }>('status')).endpoints.marathon;
-    await deploy(crashing);
-    const watched: Page[] = [];
-    for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash']) {
-      const page = await newPage({ reducedMotion: 'no-preference' });
-      await page.goto(`${url}/${hash}`);
-      await page.getByText('Error: no database').first().waitFor();
-      watched.push(page);
-    }
-    firstStart = await chosenStart(watched[1]!);
-    const since = Date.now() / 1000;
-    // As after a change of the master: the new one doesn't know earlier tasks yet.
-    for (const page of watched)
-      await page.route(/\/mesos\/tasks/, async (route) => {
-        const response = await route.fetch().catch(() => undefined);
-        if (!response?.ok()) return route.abort();
-        const { tasks } = (await response.json()) as { tasks: { statuses: { timestamp: number }[] }[] };
-        const isNew = ({ statuses: [first] }: (typeof tasks)[number]) => !first || first.timestamp > since;
-        return route.fulfill({ response, json: { tasks: tasks.filter(isNew) } });
-      });
-    for (const page of watched) await watchMoves(page);
-    watching = watchAndClose(watched);
-    // Its test reports a failure.
-    watching.catch(() => {});
-    open.length = 0;
+    [browser] = await Promise.all([startBrowser(), place.json('up', '--no-samples')]);
+    ({ url } = await place.query<{ url: string }>('open'));
+    marathon = (await place.query<{ endpoints: { marathon: string } }>('status')).endpoints.marathon;
+    context = await newContext(browser);
   }, 5 * patienceMs);
   afterEach(async ({ task }) => {
     for (const [i, page] of open.splice(0).entries()) {
@@ -95,17 +77,15 @@ describe.skipIf(
     await place?.close();
   });
 
-  async function newPage(options = {}): Promise<Page> {
-    // Without a graphics card, an animation keeps a core busy.
-    const page = await browser.newPage({ viewport: { width: 1100, height: 800 }, reducedMotion: 'reduce', ...options });
-    page.setDefaultTimeout(patienceMs);
+  async function newPage(): Promise<Page> {
+    const page = await context.newPage();
     open.push(page);
     return page;
   }
 
   /** A new page of the console. */
-  async function visit(hash = '', options = {}, prepare?: (page: Page) => Promise<void>): Promise<Page> {
-    const page = await newPage(options);
+  async function visit(hash = '', prepare?: (page: Page) => Promise<void>): Promise<Page> {
+    const page = await newPage();
     await prepare?.(page);
     await page.goto(`${url}/${hash}`);
     return page;
@@ -123,20 +103,45 @@ describe.skipIf(
   const deploy = (app: { id: string } & Record<string, unknown>) => ask('POST', 'apps', app);
   const seen = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 
-  describe('whichever request fails', () => {
-    it('says that it didn’t load, until the script comes', async () => {
-      const page = await newPage();
-      let broken = true;
-      await page.route(/\/assets\/index.*\.js/, (route) => (broken ? route.abort() : route.continue()));
-      await page.goto(url);
-      await seen(page, 'The console didn’t load.');
-      broken = false;
-      await page.getByRole('link', { name: 'Try again' }).click();
-      await page.getByRole('heading', { name: 'Apps', exact: true }).waitFor();
-    });
+  describe('during a crash loop', () => {
+    /** The task whose output the watched pages show at first. */
+    let firstStart: string;
+    /** What they did in 30 s, while the other tests ran. */
+    let watching: ReturnType<typeof watchAndClose>;
 
-    it('no page stays without what it shows', async () => {
-      const page = await visit('', {}, async (page) => {
+    beforeAll(async () => {
+      await deploy(crashing);
+      // A process of their own, so that other pages don't hold up their drawing.
+      const own = await newContext(browser);
+      const watched: Page[] = [];
+      for (const hash of ['#/group/%2Floop', '#/apps/%2Floop%2Fcrash']) {
+        const page = await own.newPage();
+        await page.emulateMedia({ reducedMotion: 'no-preference' });
+        await page.goto(`${url}/${hash}`);
+        await page.getByText('Error: no database').first().waitFor();
+        watched.push(page);
+      }
+      firstStart = await chosenStart(watched[1]!);
+      const since = Date.now() / 1000;
+      // As after a change of the master: the new one doesn't know earlier tasks yet.
+      for (const page of watched)
+        await page.route(/\/mesos\/tasks/, async (route) => {
+          const response = await route.fetch().catch(() => undefined);
+          if (!response?.ok()) return route.abort();
+          const { tasks } = (await response.json()) as { tasks: { statuses: { timestamp: number }[] }[] };
+          const isNew = ({ statuses: [first] }: (typeof tasks)[number]) => !first || first.timestamp > since;
+          return route.fulfill({ response, json: { tasks: tasks.filter(isNew) } });
+        });
+      for (const page of watched) await watchMoves(page);
+      watching = watchAndClose(watched);
+      // Its test reports a failure.
+      watching.catch(() => {});
+    }, 5 * patienceMs);
+    // It keeps the cluster and every page busy.
+    afterAll(() => ask('DELETE', 'apps/loop/crash?force=true'));
+
+    it('whichever request fails, no page stays without what it shows', async () => {
+      const page = await visit('', async (page) => {
         const failed = new Set<string>();
         page.on('framenavigated', () => failed.clear());
         await page.route(/\/(api|assets)\//, async (route) => {
@@ -162,6 +167,56 @@ describe.skipIf(
       expect(await page.evaluate('getComputedStyle(document.body).margin')).toBe('0px');
     });
 
+    it('says that it is loading before it knows anything', async () => {
+      const page = await newPage();
+      const held: Route[] = [];
+      let slow = /\/api\/(marathon|agents)/;
+      await page.route(/\/api\//, async (route) => {
+        if (slow.test(route.request().url())) held.push(route);
+        else await route.continue();
+      });
+      await page.goto(`${url}/#/apps/%2Floop%2Fcrash`);
+      await seen(page, 'Loading /loop/crash…');
+      await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+      await seen(page, 'Loading its tasks…');
+      slow = /\/api\/agents/;
+      for (const route of held.splice(0)) await route.continue();
+      await page.getByRole('link', { name: 'crash' }).first().click();
+      await seen(page, 'Loading…');
+      expect(await page.getByText(/Nothing on|wrote nothing/).count()).toBe(0);
+    });
+
+    it('an app that was suspended is resumed with as many instances as before, whatever other apps wait for', async () => {
+      await deploy({ id: '/rested', ...sleeper, instances: 2 });
+      const page = await visit('#/apps/%2Frested');
+      await seen(page, '2 of 2 run');
+      // Why others crash stays unknown.
+      await page.route(/\/mesos\/tasks/, () => {});
+      await page.getByRole('button', { name: 'Suspend' }).click();
+      await seen(page, '0 of 0 run');
+      await page.getByRole('button', { name: 'Resume' }).click();
+      await seen(page, '2 of 2 run');
+      await page.getByRole('link', { name: 'Definition', exact: true }).click();
+      await page.getByRole('textbox').getByText('"instances": 2').waitFor();
+    });
+
+    it('for 30 s, nothing moves under the mouse', async () => {
+      expect(await watching).toEqual({ moves: [], start: firstStart });
+    });
+  });
+
+  describe('whichever request fails', () => {
+    it('says that it didn’t load, until the script comes', async () => {
+      const page = await newPage();
+      let broken = true;
+      await page.route(/\/assets\/index.*\.js/, (route) => (broken ? route.abort() : route.continue()));
+      await page.goto(url);
+      await seen(page, 'The console didn’t load.');
+      broken = false;
+      await page.getByRole('link', { name: 'Try again' }).click();
+      await page.getByRole('heading', { name: 'Apps', exact: true }).waitFor();
+    });
+
     it('a service isn’t shown with the settings of the one before', async () => {
       const page = await visit('#/services/node-1%2Fmarathon');
       await page.getByRole('button', { name: 'Settings' }).click();
@@ -174,52 +229,13 @@ describe.skipIf(
   });
 
   it('says why the apps can’t be read, until they can', async () => {
-    const page = await visit('', {}, async (page) => {
+    const page = await visit('', async (page) => {
       await page.route(/\/v2\/apps\?/, (route) => route.fulfill({ status: 500, json: { message: 'Out of memory' } }));
     });
     await seen(page, 'The apps can’t be read: Out of memory. The page tries again by itself.');
     await page.unroute(/\/v2\/apps\?/);
     await page.getByRole('heading', { name: 'Apps', exact: true }).waitFor();
     await page.getByText('The apps can’t be read').waitFor({ state: 'detached' });
-  });
-
-  it('says that it is loading before it knows anything', async () => {
-    const page = await newPage();
-    const held: Route[] = [];
-    let slow = /\/api\/(marathon|agents)/;
-    await page.route(/\/api\//, async (route) => {
-      if (slow.test(route.request().url())) held.push(route);
-      else await route.continue();
-    });
-    await page.goto(`${url}/#/apps/%2Floop%2Fcrash`);
-    await seen(page, 'Loading /loop/crash…');
-    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-    await seen(page, 'Loading its tasks…');
-    slow = /\/api\/agents/;
-    for (const route of held.splice(0)) await route.continue();
-    await page.getByRole('link', { name: 'crash' }).first().click();
-    await seen(page, 'Loading…');
-    expect(await page.getByText(/Nothing on|wrote nothing/).count()).toBe(0);
-  });
-
-  it('an app that was suspended is resumed with as many instances as before, whatever other apps wait for', async () => {
-    await deploy({ id: '/rested', ...sleeper, instances: 2 });
-    const page = await visit('#/apps/%2Frested');
-    await seen(page, '2 of 2 run');
-    // Why others crash stays unknown.
-    await page.route(/\/mesos\/tasks/, () => {});
-    await page.getByRole('button', { name: 'Suspend' }).click();
-    await seen(page, '0 of 0 run');
-    await page.getByRole('button', { name: 'Resume' }).click();
-    await seen(page, '2 of 2 run');
-    await page.getByRole('link', { name: 'Definition', exact: true }).click();
-    await page.getByRole('textbox').getByText('"instances": 2').waitFor();
-  });
-
-  it('for 30 s of a crash loop, nothing moves under the mouse', async () => {
-    // No later test needs the crash loop, which keeps the cluster and every page busy.
-    onTestFinished(() => ask('DELETE', 'apps/loop/crash?force=true'));
-    expect(await watching).toEqual({ moves: [], start: firstStart });
   });
 
   it('says before Remove where an app’s data goes, and that command brings it back', async () => {
@@ -252,7 +268,7 @@ describe.skipIf(
       await page.getByRole('textbox').getByText('I am $MESOS_TASK_ID').waitFor();
     });
 
-    it('that isn’t JSON keeps its mark, with the reason in words at the line', async () => {
+    it('that isn’t JSON keeps its mark, with the reason at the line, and a reload asks before dropping it', async () => {
       const page = await visit('#/new');
       await writeDefinition(page, '{\n  "id": "/a",\n  "cpus": 1,\n}');
       const words = page.locator('[data-words*="there is a comma before"]');
@@ -262,10 +278,7 @@ describe.skipIf(
       await words.waitFor();
       await writeDefinition(page, { id: '/a', instnces: 2 });
       await page.locator('[data-words*="did you mean instances?"]').waitFor();
-    });
 
-    it('that isn’t saved is only dropped by a reload after a question', async () => {
-      const page = await visit('#/new');
       await writeDefinition(page, { id: '/unsaved', ...sleeper });
       const asked = page.waitForEvent('dialog');
       await page.evaluate('setTimeout(() => location.reload())');
@@ -275,7 +288,7 @@ describe.skipIf(
       await page.getByRole('textbox').getByText('/unsaved').waitFor();
     });
 
-    it('that somebody else has changed is compared before it is overwritten', async () => {
+    it('that somebody else has changed is compared before it is overwritten, and one they removed isn’t lost', async () => {
       await deploy({ id: '/shared', ...sleeper });
       const page = await visit('#/apps/%2Fshared/definition');
       await page.getByRole('textbox').getByText('sleep 1000').waitFor();
@@ -286,19 +299,15 @@ describe.skipIf(
       await page.getByRole('textbox', { name: 'Left side' }).getByText('somebody-else').waitFor();
       expect(await barriers(page)).toEqual([]);
       await page.getByRole('button', { name: 'Save mine all the same' }).click();
+      await page.waitForURL((to) => !to.hash.endsWith('/definition'));
       await seen(page, '1 of 1 run');
       await page.getByRole('link', { name: 'Definition', exact: true }).click();
       await page.getByRole('textbox').getByText('"me"').waitFor();
-    });
 
-    it('whose app somebody else has removed isn’t lost', async () => {
-      await deploy({ id: '/removed', ...sleeper });
-      const page = await visit('#/apps/%2Fremoved/definition');
-      await page.getByRole('textbox').getByText('sleep 1000').waitFor();
-      await writeDefinition(page, { id: '/removed', ...sleeper, labels: { by: 'me' } });
-      await ask('DELETE', 'apps/removed');
-      await seen(page, 'There is no app /removed');
-      await page.getByRole('textbox').getByText('"me"').waitFor();
+      await writeDefinition(page, { id: '/shared', ...sleeper, labels: { by: 'me-again' } });
+      await ask('DELETE', 'apps/shared?force=true');
+      await seen(page, 'There is no app /shared');
+      await page.getByRole('textbox').getByText('"me-again"').waitFor();
       await page.getByRole('button', { name: 'Create it again' }).click();
       await seen(page, '1 of 1 run');
     });
@@ -374,10 +383,21 @@ describe.skipIf(
     });
 
     it('has the output of all its instances in one stream, whose search is in the address', async () => {
-      await deploy({ id: '/many', ...sleeper, instances: 2 });
+      const more = join(place.folder, 'more');
+      const cmd = `echo "I am $MESOS_TASK_ID"; until [ -e '${more}' ]; do sleep 0.5; done; echo later >&2; exec sleep 1000`;
+      await deploy({ id: '/many', ...sleeper, cmd, instances: 2 });
       const page = await visit('#/apps/%2Fmany/output');
       const lines = page.getByRole('region', { name: 'Output of all instances' }).getByText(/^[0-9a-f]{8} {2}I am/);
       await expect.poll(() => lines.count(), { timeout: patienceMs }).toBe(2);
+      // While nothing is written, only the sizes of the files are requested.
+      const offsets: string[] = [];
+      page.on('request', (request) => offsets.push(...(/stderr&offset=([-\d]+)/.exec(request.url())?.slice(1) ?? [])));
+      await expect.poll(() => offsets.slice(-4), { timeout: patienceMs }).toEqual(['-1', '-1', '-1', '-1']);
+      await writeFile(more, '');
+      await page
+        .getByText(/^[0-9a-f]{8} {2}later/)
+        .nth(1)
+        .waitFor();
       await page.getByRole('searchbox').fill('many');
       await page.waitForURL(/search=many/);
       await page.reload();
@@ -386,7 +406,7 @@ describe.skipIf(
 
     it('that writes faster than the page reads is shown all the same', async () => {
       await deploy({ id: '/busy', ...sleeper });
-      const page = await visit('#/apps/%2Fbusy', {}, async (page) => {
+      const page = await visit('#/apps/%2Fbusy', async (page) => {
         await page.route(/files\/read/, (route) => {
           const offset = Number(new URL(route.request().url()).searchParams.get('offset'));
           return route.fulfill({ json: offset < 0 ? { offset: 10, data: '' } : { offset, data: 'busy line\n' } });
@@ -443,7 +463,7 @@ describe.skipIf(
     it('has history and output as text on one connection, filters in the address, and links to crashes', async () => {
       await deploy({ ...sleeper, id: '/lunch/calm' });
       const requests: string[] = [];
-      const page = await visit('#/activity?app=/lunch', {}, async (page) => {
+      const page = await visit('#/activity?app=/lunch', async (page) => {
         page.on('request', (request) => requests.push(new URL(request.url()).pathname));
       });
       const stream = streamOf(page);
@@ -516,7 +536,6 @@ describe.skipIf(
   });
 
   it('more tabs than a browser has connections for are loaded, and the one that is shown is up to date', async () => {
-    const context = await browser.newContext();
     const tabs: Page[] = [];
     const show = (page: Page, state: 'visible' | 'hidden') =>
       page.evaluate(`
@@ -524,17 +543,15 @@ describe.skipIf(
         document.dispatchEvent(new Event('visibilitychange'));
       `);
     for (let i = 0; i < 8; i++) {
-      const page = await context.newPage();
+      const page = await visit('#/services/node-1%2Fmesos-master');
       tabs.push(page);
-      await page.goto(`${url}/#/services/node-1%2Fmesos-master`);
-      await page.getByRole('region', { name: 'Log' }).getByText('INFO').first().waitFor({ timeout: patienceMs });
+      await page.getByRole('region', { name: 'Log' }).getByText('INFO').first().waitFor();
       await show(page, 'hidden');
     }
     await deploy({ id: '/while-hidden', ...sleeper });
     await show(tabs[0]!, 'visible');
     await tabs[0]!.getByRole('link', { name: 'Apps' }).click();
-    await tabs[0]!.getByRole('row', { name: /while-hidden running/ }).waitFor({ timeout: patienceMs });
-    await context.close();
+    await tabs[0]!.getByRole('row', { name: /while-hidden running/ }).waitFor();
   });
 
   it('the notice of a failure goes when its reader does', async () => {
@@ -563,7 +580,7 @@ describe.skipIf(
   });
 
   it('the way back leads to the same place of a page, and links to its top', async () => {
-    const page = await visit('#/nodes', { viewport: { width: 360, height: 300 } });
+    const page = await visit('#/nodes', (page) => page.setViewportSize({ width: 360, height: 300 }));
     await page.getByRole('listitem', { name: 'node-3' }).scrollIntoViewIfNeeded();
     const top = () => page.locator('main').evaluate(({ scrollTop }) => scrollTop);
     const before = await top();
@@ -581,9 +598,9 @@ describe.skipIf(
   it('on a phone, everything is within the window, and notices can be closed', async () => {
     const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 60 }];
     await deploy({ ...sleeper, id: '/a-rather-long-name/of-an-app/on-a-small-screen', cmd: web(), healthChecks });
-    const page = await visit('#/apps/%2Fa-rather-long-name%2Fof-an-app%2Fon-a-small-screen', {
-      viewport: { width: 360, height: 700 },
-    });
+    const page = await visit('#/apps/%2Fa-rather-long-name%2Fof-an-app%2Fon-a-small-screen', (page) =>
+      page.setViewportSize({ width: 360, height: 700 }),
+    );
     const message = 'a-message-without-any-space-'.repeat(5);
     await page.route(/\/restart/, (route) => route.fulfill({ status: 500, json: { message } }));
     await page.getByRole('button', { name: 'Restart', exact: true }).click();
@@ -609,8 +626,10 @@ describe.skipIf(
       consoles: [],
       faults: 'By command only.',
     };
+    onTestFinished(cleanUp);
     const { url: other } = await startConsole({ cluster: settings });
-    const page = await newPage({ permissions: ['clipboard-read', 'clipboard-write'] });
+    await context.grantPermissions(['clipboard-read', 'clipboard-write'], { origin: other });
+    const page = await newPage();
     await page.goto(`${other}/#/nodes`);
     await page.getByRole('listitem', { name: 'node-2' }).getByText('devcluster --cluster demo start node-2').waitFor();
     const first = page.getByRole('listitem', { name: 'node-1' });
@@ -618,7 +637,6 @@ describe.skipIf(
     await first.getByRole('button', { name: /^Copy/ }).click();
     await seen(page, 'Copied');
     expect(await page.evaluate('navigator.clipboard.readText()')).toBe('devcluster --cluster demo node pause node-1');
-    await cleanUp();
   });
 
   it('when the node that serves the page is cut off, the page says so, and moves to another one', async () => {

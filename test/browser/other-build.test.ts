@@ -1,9 +1,9 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { cleanUp, cleanUps, startConsole, startMarathon } from '../conformance/console/harness.ts';
-import { launch, program } from '../support/chromium.mjs';
+import { program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
-import { writeDefinition } from './browser.ts';
+import { newContext, startBrowser, writeDefinition } from './browser.ts';
 
 const draft = JSON.stringify([['new app', { base: '{}', written: '{"id": "/unsaved"}' }]]);
 
@@ -22,13 +22,12 @@ describe.skipIf(
   skipped(program !== undefined, 'the console in a browser', 'no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM'),
 )('a page that is open while another build takes over', () => {
   let browser: Browser;
+  let context: BrowserContext;
   beforeAll(async () => {
-    browser = await launch(program);
+    browser = await startBrowser();
+    context = await newContext(browser);
   });
-  afterEach(async () => {
-    for (const context of browser.contexts()) await context.close();
-    await cleanUp();
-  });
+  afterEach(cleanUp);
   afterAll(() => browser?.close());
 
   async function newPage(): Promise<{ page: Page; url: string; restart(): Promise<unknown> }> {
@@ -38,8 +37,8 @@ describe.skipIf(
     }));
     const marathon = [empty.url];
     const { url } = await startConsole({ marathon });
-    const page = await browser.newPage({ reducedMotion: 'reduce' });
-    page.setDefaultTimeout(50_000);
+    const page = await context.newPage();
+    onTestFinished(() => page.close());
     const restart = async () => {
       await cleanUps.pop()?.();
       return startConsole({ marathon, listen: { host: '127.0.0.1', port: Number(new URL(url).port) } });

@@ -4,4 +4,4 @@ import type { Browser } from 'playwright-core';
 export const program: string | undefined;
 
 /** @throws Error where there is none */
-export function launch(executablePath?: string): Promise<Browser>;
+export function launch(executablePath?: string, args?: string[]): Promise<Browser>;

@@ -10,8 +10,8 @@ const headlessShells = ['chromium-headless-shell', 'chrome-headless-shell'];
 export const program = find([...headlessShells, ...browsers]);
 
 /** By default the whole browser, as users have it. */
-export async function launch(executablePath = find([...browsers, ...headlessShells])) {
+export async function launch(executablePath = find([...browsers, ...headlessShells]), args = []) {
   if (!executablePath) throw new Error('There is no chromium on the PATH, nor in DEVCLUSTER_CHROMIUM');
   // Chromium refuses its sandbox to root. Nothing but the console and the tests' own apps is opened in it.
-  return chromium.launch({ executablePath, chromiumSandbox: process.getuid?.() !== 0 });
+  return chromium.launch({ executablePath, args, chromiumSandbox: process.getuid?.() !== 0 });
 }
