@@ -7,6 +7,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
 import { eventData } from '../../src/protocols/event-stream.ts';
 import { httpCall, httpJson, httpStream } from '../../src/support/http-client.ts';
+import { sleep } from '../../src/support/retry.ts';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
@@ -17,12 +18,12 @@ beforeAll(async () => {
   place = await createWorkplace();
   const result = await place.run('up', '--no-samples');
   expect(result.code, result.stderr).toBe(0);
-  ({ url } = await place.json<{ url: string }>('open'));
+  ({ url } = await place.query<{ url: string }>('open'));
 });
 afterAll(() => place.close());
 
 it("browsers get there from Marathon's and the master's old addresses", async () => {
-  const { endpoints } = await place.json<StatusDocument>('status');
+  const { endpoints } = await place.query<StatusDocument>('status');
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   for (const old of [`${endpoints?.marathon}/ui/`, `${endpoints?.mesos}/`]) {
     const { status, headers } = await httpCall(old, { headers: { Accept: 'text/html' } });
@@ -100,7 +101,7 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
   const { appsAt = '' } = (await httpJson<ConsoleCluster>(`${console}/api/cluster`)).json ?? {};
   const { host, port } = new URL(`http://steady.${appsAt}`);
   const answers = new Set<string>();
-  const visit = async (until: Promise<unknown>) => {
+  const visit = async (until: Promise<unknown>, pauseMs = 0) => {
     let over = false;
     const ended = until.finally(() => {
       over = true;
@@ -108,17 +109,20 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
     while (!over) {
       const { status, body } = await httpCall(`http://127.0.0.1:${port}/`, { headers: { Host: host } });
       answers.add(`${status} ${body}`);
+      if (pauseMs > 0) await sleep(pauseMs);
     }
     await ended;
   };
   await visit(deploy('green'));
-  await visit(place.run('node', 'kill', leader?.name ?? '').then(() => place.run('apps')));
-  await visit(place.run('start'));
+  await visit(place.run('node', 'kill', leader?.name ?? ''));
+  // Unlike the end of an instance, the change of the leader and the start of a node last for seconds.
+  await visit(place.run('apps'), 20);
+  await visit(place.run('start'), 20);
   expect([...answers].sort()).toEqual(['200 green', '200 red']);
 });
 
 it('shows another Marathon for as long as the command runs', async () => {
-  const { endpoints } = await place.json<StatusDocument>('status');
+  const { endpoints } = await place.query<StatusDocument>('status');
   const { child, ended } = place.start(['open', '--target', endpoints?.marathon ?? '']);
   const [said] = (await once(child.stdout!, 'data')) as [Buffer];
   const own = said.toString().trim();

@@ -7,7 +7,7 @@ import { until } from '../support/eventually.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { observeInProcess } from './observe.ts';
+import { observe } from './observe.ts';
 
 interface Status {
   state: string;
@@ -26,8 +26,8 @@ const configuration = 'version: 1\nsamples: false\ncomponents:\n  zookeeper: { e
 const app = { id: '/sleeper', cmd: 'exec sleep 1000', instances: 3, cpus: 0.1, mem: 16 };
 
 let place: Workplace;
-let observed: ReturnType<typeof observeInProcess>;
-const status = () => place.json<Status>('status');
+let observed: ReturnType<typeof observe>;
+const status = () => place.query<Status>('status');
 
 const untilTasksRun = () =>
   until(observed.apps, (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances);
@@ -52,7 +52,7 @@ const hostOf = async (node: string) => (await status()).nodes.find(({ name }) =>
 describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
   beforeAll(async () => {
     place = await createWorkplace();
-    observed = observeInProcess(place);
+    observed = observe(place);
     await writeFile(join(place.folder, 'devcluster.yml'), configuration);
     await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
     const result = await place.run('up');

@@ -101,8 +101,7 @@ async function hostThatLeads({ place }: User, component: string): Promise<number
 export function goingThrough(condition: keyof typeof conditions, change: keyof typeof leaderChanges): Step {
   return step(`${condition}, while ${change}`, isWhole, async (known, user) => {
     const laptop = user.laptop!;
-    await seesRunning(user);
-    const hosts = await observe(user.place).hosts();
+    const hosts = await seesRunning(user);
     const changeLeader = await leaderChanges[change](user);
     const { file, id, run } = await definitionOf(known, user, 'checked', most);
     const end = await conditions[condition](known, laptop, user);
@@ -139,11 +138,15 @@ export const laptopConditions: fc.Arbitrary<Step> = fc
   .tuple(keysOf(conditions), keysOf(leaderChanges))
   .map(([condition, change]) => goingThrough(condition, change));
 
-function seesRunning(user: User): Promise<void> {
-  return user.sees('the cluster is whole', async () => {
-    const { state } = await user.status();
-    return state === 'running' ? undefined : (await user.place.run('status')).stdout;
+/** @returns the pids of the node hosts */
+async function seesRunning(user: User): Promise<number[]> {
+  let hosts: number[] = [];
+  await user.sees('the cluster is whole', async () => {
+    const status = await user.status();
+    hosts = [...new Set(status.nodes.flatMap(({ services }) => services.flatMap(({ pid }) => pid ?? [])))];
+    return status.state === 'running' ? undefined : JSON.stringify(status);
   });
+  return hosts;
 }
 
 /** A task resolves names of the current network, and of the cluster. */

@@ -1,6 +1,8 @@
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { processesNaming } from '../integration/devcluster.ts';
+import { jsonInProcess } from '../integration/in-process.ts';
 import { deploy, kinds } from './apps.ts';
 import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
@@ -8,7 +10,19 @@ import { deployGroup } from './groups.ts';
 import { newCluster, type Step } from './known.ts';
 import { deployPod } from './pods.ts';
 import { seesEverything } from './sights.ts';
-import { createUser, type Machine } from './user.ts';
+import { createUser, type Machine, type User } from './user.ts';
+
+/** Deploys without starting a process for each command, which would take longer than the steps of a short day. */
+const inProcess = (user: User): User => ({
+  ...user,
+  async does(...args) {
+    const { folder, environment } = user.place;
+    // A relative path would start from this process's folder.
+    const path = join(folder, args.pop()!);
+    const result = await jsonInProcess([...args, path, '--timeout', '900'], folder, environment);
+    return { code: 0, stdout: JSON.stringify(result), stderr: '' };
+  },
+});
 
 /** Creates a cluster with apps of all kinds, takes the steps, and removes it. */
 export async function playDay(machine: Machine, commands: Iterable<Step>): Promise<void> {
@@ -17,11 +31,12 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
   try {
     if (user.laptop) await joinNetwork(known, user.laptop);
     await user.does('up', '--no-samples');
+    const preparing = machine === 'process' ? inProcess(user) : user;
     const all = [
-      ...kinds.map((kind) => deploy(known, user, kind, 2)),
-      deployGroup(known, user, 2),
-      deployPod(known, user, 1),
-      addEntry(known, user),
+      ...kinds.map((kind) => deploy(known, preparing, kind, 2)),
+      deployGroup(known, preparing, 2),
+      deployPod(known, preparing, 1),
+      addEntry(known, preparing),
     ];
     for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;
     await fc.asyncModelRun(() => ({ model: known, real: user }), commands);

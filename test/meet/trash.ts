@@ -4,8 +4,14 @@ import type { User } from './user.ts';
 
 /** The data of removed apps, which only emptying the trash or `down` may delete. */
 
-async function listed(user: User): Promise<{ id: string; app: string; state: string }[]> {
-  return JSON.parse((await user.does('trash', '--json')).stdout).removals;
+interface Removal {
+  id: string;
+  app: string;
+  state: string;
+}
+
+async function listed(user: User): Promise<Removal[]> {
+  return (await user.place.query<{ removals: Removal[] }>('trash')).removals;
 }
 
 /** Forgets an app that was removed, or whose data was replaced, and expects that data in the trash from now on. */

@@ -1,7 +1,7 @@
 import type { Component } from '../../src/protocols/components.ts';
 import { sleep } from '../../src/support/retry.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
-import { observe, observeInProcess, type Status } from '../integration/observe.ts';
+import { observe, type Status } from '../integration/observe.ts';
 import { createLaptop, type Laptop } from './laptop.ts';
 
 /** Commands whose usual time limit is too short for a machine with ten times too much to do. */
@@ -48,8 +48,9 @@ export async function createUser(machine: Machine): Promise<User> {
     ...(laptop && { XDG_STATE_HOME: laptop.disk.path }),
   };
   const place = await createWorkplace({ env, prefix: laptop?.prefix ?? [] });
-  const status = () => place.json<Status>('status');
-  const { variables } = laptop ? observe(place) : observeInProcess(place);
+  const { status, variables } = observe(place);
+  /** What `env` printed. It is asked again after each command, and after each look that had a complaint. */
+  let services: Record<string, string> | undefined;
   const user: User = {
     place,
     laptop,
@@ -60,11 +61,13 @@ export async function createUser(machine: Machine): Promise<User> {
     does: (...args) => user.fails(0, ...args),
     async fails(code, ...args) {
       const result = await place.run(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
+      services = undefined;
       if (result.code === code) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}${result.stderr}`);
     },
     async tries(...args) {
       const result = await place.run(...args);
+      services = undefined;
       if (!/^\s+at .*:\d+:\d+\)?$/m.test(result.stderr)) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);
     },
@@ -73,7 +76,7 @@ export async function createUser(machine: Machine): Promise<User> {
       return (await fetch(url, { method, signal: AbortSignal.timeout(10_000) })).text();
     },
     async asks<T>(variable: string, path: string) {
-      const services = await variables();
+      services ??= await variables();
       return JSON.parse(await user.request('GET', `${services[variable]}${path}`)) as T;
     },
     async nodeThatLeads(component) {
@@ -89,6 +92,7 @@ export async function createUser(machine: Machine): Promise<User> {
         const found = await complaint().catch((error: unknown) => String(error));
         if (found === undefined) return;
         if (performance.now() > end) throw new Error(`${what}: ${found}`);
+        services = undefined;
         await sleep(250);
       }
     },
