@@ -25,8 +25,11 @@ export class ForwardError extends Error {}
 
 /** As many connections may wait as the system permits, so that a burst of them isn't refused. */
 const backlog = 4096;
-/** The size of the buffer for what the target sends. It is kept for a connection's life, to spare the garbage collector. */
-const chunkBytes = 1 << 20;
+/**
+ * The sizes of the buffer for what the target sends: small until a read fills it. It is reused for a connection's life,
+ * to spare the garbage collector.
+ */
+const bufferBytes = { small: 1 << 14, large: 1 << 20 };
 /** A UDP client that is silent for this long is forgotten. */
 const udpIdleMs = 60_000;
 /** With more UDP clients than this, the oldest are forgotten. */
@@ -85,6 +88,7 @@ async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardO
     }
 
     function into(receiver: Socket): OnReadOpts {
+      let buffer = Buffer.allocUnsafeSlow(bufferBytes.small);
       let waiting = false;
       const written = () => {
         if (!waiting || receiver.writableLength > 0) return;
@@ -92,9 +96,11 @@ async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardO
         upstream.resume();
       };
       return {
-        buffer: Buffer.allocUnsafeSlow(chunkBytes),
+        buffer: () => buffer,
         callback(count: number, bytes: Uint8Array): boolean {
           receiver.write(bytes.subarray(0, count), written);
+          if (count === bufferBytes.small && buffer.length === count)
+            buffer = Buffer.allocUnsafeSlow(bufferBytes.large);
           // The buffer must not be overwritten before the system has taken all of it.
           waiting = receiver.writableLength > 0;
           return !waiting;

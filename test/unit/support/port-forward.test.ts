@@ -72,6 +72,16 @@ test('a thousand simultaneous connections are all served', async () => {
   expect(new Set(answers)).toEqual(new Set(['served']));
 });
 
+test('open connections with little traffic take little memory', async () => {
+  const { port } = await listen((socket) => socket.on('error', () => {}).write('hello'));
+  const at = await open(port);
+  const before = process.memoryUsage().arrayBuffers;
+  const clients = Array.from({ length: 200 }, () => connect(at, host));
+  closers.push(...clients.map((client) => () => client.destroy()));
+  await Promise.all(clients.map((client) => once(client, 'data')));
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(20 << 20);
+});
+
 test('a connection that breaks on one side breaks on the other', async () => {
   let broken!: () => void;
   const seen = new Promise<void>((resolve) => {
