@@ -128,7 +128,7 @@ export function createWorld(options: WorldOptions): World {
     throw new Error(`${what} (seed ${options.seed}, at ${Math.round(time)} ms)`);
   };
 
-  const isCut = (a: number, b: number) => cut.has(`${Math.min(a, b)}-${Math.max(a, b)}`);
+  const isCut = (a: number, b: number) => cut.size > 0 && cut.has(`${Math.min(a, b)}-${Math.max(a, b)}`);
 
   const boot = (node: Node) => {
     node.life++;
@@ -137,6 +137,7 @@ export function createWorld(options: WorldOptions): World {
     node.saving = false;
     node.wasLeader = false;
     node.applied = node.disk.snapshot ? JSON.parse(node.disk.snapshot.toString()) : { index: 0, hash: 0 };
+    matched.clear();
     node.log = createRaftLog(node.disk.base, node.disk.entries);
     node.raft = createRaft({
       id: node.id,
@@ -320,17 +321,24 @@ export function createWorld(options: WorldOptions): World {
     }
   };
 
+  /** By pair of servers: their last entries that matched. A log that still has that very entry has those before it. */
+  const matched = new Map<number, { ours: Entry; theirs: Entry }>();
+
   const checkLogs = () => {
     for (const a of nodes)
       for (const b of nodes) {
         if (a.id >= b.id || !a.up || !b.up) continue;
+        const pair = a.id * nodes.length + b.id;
+        const known = matched.get(pair);
         const first = Math.max(a.log.firstIndex, b.log.firstIndex);
         let same = false;
         for (let index = Math.min(a.log.lastIndex, b.log.lastIndex); index >= first; index--) {
           const ours = a.log.entryAt(index);
           const theirs = b.log.entryAt(index);
+          if (ours === known?.ours && theirs === known.theirs) break;
           if (ours.term === theirs.term) {
             if (!equal(ours.data, theirs.data)) fail(`log matching: entry ${index} differs on ${a.id} and ${b.id}`);
+            if (!same) matched.set(pair, { ours, theirs });
             same = true;
           } else if (same) fail(`log matching: ${a.id} and ${b.id} agree after entry ${index} but not on it`);
         }
@@ -418,6 +426,7 @@ export function createWorld(options: WorldOptions): World {
         event.run();
       }
       time = until;
+      matched.clear();
       checkLogs();
     },
     heal() {
