@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import type { Codec, Shape } from '../../src/protocols/zookeeper/codec.ts';
 import { Stat } from '../../src/protocols/zookeeper/records.ts';
+import { unicodeText } from '../support/unicode-text.ts';
 
 const int = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 export const long = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
@@ -17,7 +18,7 @@ export interface Pool {
 
 export const anyPool: Pool = {
   int,
-  string: fc.string({ unit: 'binary', maxLength: 20 }),
+  string: unicodeText({ maxLength: 20 }),
   buffer: fc.option(fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes))),
 };
 

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
+import { unicodeText } from './unicode-text.ts';
 
 const joined = (...parts: string[]) => fc.string({ unit: fc.constantFrom(...parts), maxLength: 6 });
 
 /** Any text, but mostly what readers of YAML take for something else. */
 export const anyText = fc.oneof(
-  fc.string({ unit: 'binary' }),
+  unicodeText(),
   fc.string(),
   joined(...'0179_.+-:eExXoObBF'),
   joined(...'a \n\n\t\r\x7f\x85\xa0\u2028\u2029\ufeff\uffff\x1b#:?-,"\'\\%|>{[', '---', '...'),

@@ -10,6 +10,7 @@ import { secretIn, storeConfiguredSecrets } from '../../../src/apps/secrets/conf
 import { parseDotenv } from '../../../src/apps/secrets/dotenv.ts';
 import { createSecretStore } from '../../../src/apps/secrets/store.ts';
 import { asMac } from '../../support/as-mac.ts';
+import { unicodeText } from '../../support/unicode-text.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -181,7 +182,7 @@ K= ' x ' # said
 
   it('gives back any value that is quoted, and never crashes', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (value) => {
+      fc.property(unicodeText(), (value) => {
         fc.pre(!/[\r\n]/.test(value));
         const quoted = value.replace(/[\\"]/g, (char) => `\\${char}`);
         expect(parseDotenv(`A="${quoted}"`, 'f').get('A')).toBe(value);

@@ -6,6 +6,7 @@ import { formatList, formatTable } from '../../../src/cli/terminal/table.ts';
 import type { StatusDocument } from '../../../src/cluster/status.ts';
 import { parseConfigFile } from '../../../src/config/file.ts';
 import { clusterNamePattern } from '../../../src/config/names.ts';
+import { unicodeText } from '../../support/unicode-text.ts';
 
 describe('the file that init writes', () => {
   const answers = { name: 'shop', nodes: 5, runtime: 'process', engine: 'auto', samples: false } as const;
@@ -25,7 +26,7 @@ describe('the file that init writes', () => {
     expect(nameFor('My Shop_2')).toBe('my-shop-2');
     expect(nameFor('2016')).toBe('dev');
     fc.assert(
-      fc.property(fc.string({ unit: 'binary' }), (folder) => {
+      fc.property(unicodeText(), (folder) => {
         expect(nameFor(folder)).toMatch(clusterNamePattern);
       }),
     );

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseTaskRecord } from '../../../src/protocols/mesos/task-record.ts';
+import { unicodeText } from '../../support/unicode-text.ts';
 
 const stat =
   'started 4711 (sh) S 1 4711 4711 0 -1 4194560 103 0 0 0 0 0 0 0 20 0 1 0 987654 2662400 1 18446744073709551615';
@@ -47,7 +48,7 @@ describe('a task record', () => {
   });
 
   test('may have any content', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseTaskRecord(text)));
+    fc.assert(fc.property(unicodeText(), (text) => void parseTaskRecord(text)));
     fc.assert(fc.property(fc.string(), (text) => void parseTaskRecord(`${stat}\n${text}`)));
   });
 });

@@ -20,6 +20,7 @@ import {
   WatchEvent,
 } from '../../../src/protocols/zookeeper/records.ts';
 import { long, valuesOf } from '../../fuzz/records.ts';
+import { unicodeText } from '../../support/unicode-text.ts';
 
 const int = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 });
 const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Buffer.from(array));
@@ -72,7 +73,7 @@ describe('records survive writing and reading', () => {
 
   it('headers, events and stats', () => {
     fc.assert(
-      fc.property(int, int, long, fc.string({ unit: 'binary' }), stat, (a, b, zxid, path, aStat) => {
+      fc.property(int, int, long, unicodeText(), stat, (a, b, zxid, path, aStat) => {
         expect(reread(RequestHeader, { xid: a, type: b }).value).toEqual({ xid: a, type: b });
         expect(reread(ReplyHeader, { xid: a, zxid, err: b }).value).toEqual({ xid: a, zxid, err: b });
         expect(reread(WatchEvent, { type: a, state: b, path }).value).toEqual({ type: a, state: b, path });
