@@ -2,8 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { buildSync } from 'esbuild';
+import { writeBundle } from './bundle.ts';
 
 export interface MarathonProcess {
   /** Resolves when it leads and is registered, or follows a leader. */
@@ -16,14 +15,7 @@ export interface MarathonProcess {
 export function marathonProcesses() {
   const folder = mkdtempSync(join(tmpdir(), 'marathon-processes-'));
   const program = join(folder, 'marathon.mjs');
-  buildSync({
-    entryPoints: [fileURLToPath(new URL('./marathon-child.ts', import.meta.url))],
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    outfile: program,
-  });
+  writeBundle(new URL('./marathon-child.ts', import.meta.url), program);
   const running = new Set<ChildProcess>();
   const end = (child: ChildProcess) =>
     new Promise<void>((resolve) => {

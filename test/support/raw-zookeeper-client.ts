@@ -73,7 +73,7 @@ export async function openRaw(
   const rejects = new Set<(error: Error) => void>();
 
   const onFrame = (frame: Buffer) => {
-    const reader = new JuteReader(Buffer.from(frame));
+    const reader = new JuteReader(frame);
     if (!session) {
       session = ConnectResponse.read(reader);
       connected?.();

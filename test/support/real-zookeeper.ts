@@ -9,6 +9,18 @@ import { skipped } from './skipped.ts';
 
 const systemJars = '/usr/share/java';
 
+/** These servers live for seconds, in which most of Java's compiling, verifying and monitoring only costs time. */
+const shortLived = [
+  '-XX:+IgnoreUnrecognizedVMOptions',
+  '-XX:+UnlockDiagnosticVMOptions',
+  '-XX:TieredStopAtLevel=1',
+  '-XX:CompileThresholdScaling=5',
+  '-XX:+UseSerialGC',
+  '-XX:-BytecodeVerificationRemote',
+  '-XX:-UsePerfData',
+  '-Dzookeeper.jmx.log4j.disable=true',
+];
+
 /** Where Debian's packages and ZOOKEEPER_HOME keep the jars. */
 function classPath(): string | undefined {
   const folders = [process.env.ZOOKEEPER_HOME && join(process.env.ZOOKEEPER_HOME, 'lib'), systemJars];
@@ -69,6 +81,7 @@ export async function startRealZooKeeper(
     syncLimit: 10,
     clientPortAddress: '127.0.0.1',
     'admin.enableServer': 'false',
+    forceSync: 'no',
     '4lw.commands.whitelist': '*',
     maxClientCnxns: 0,
     extendedTypesEnabled: 'true',
@@ -88,9 +101,7 @@ export async function startRealZooKeeper(
       'java',
       [
         '-Xmx256m',
-        // These servers live for seconds, in which Java's optimising compiler and parallel collector only cost time.
-        '-XX:TieredStopAtLevel=1',
-        '-XX:+UseSerialGC',
+        ...shortLived,
         '-Dzookeeper.extendedTypesEnabled=true',
         ...Object.entries(properties).map(([key, value]) => `-D${key}=${value}`),
         '-cp',
@@ -106,7 +117,7 @@ export async function startRealZooKeeper(
         const text = await fourLetterWord(ports[3 * i]!, 'srvr');
         if (!/Mode: (leader|follower|standalone)/.test(text)) throw new Error('not serving yet');
       },
-      { delayMs: 20, maxDelayMs: 50, timeoutMs: 40_000 },
+      { delayMs: 50, maxDelayMs: 200, timeoutMs: 40_000 },
     );
   };
   const end = (i: number) => {

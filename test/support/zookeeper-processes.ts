@@ -2,9 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { buildSync } from 'esbuild';
 import { retry } from '../../src/support/retry.ts';
+import { writeBundle } from './bundle.ts';
 import { fourLetterWord, freePorts } from './real-zookeeper.ts';
 
 export interface ServerProcess {
@@ -43,14 +42,7 @@ export async function startZooKeeperProcesses(
   const { servers: count = 3, tickTime = 500, settings = {} } = options;
   const folder = mkdtempSync(join(tmpdir(), 'zookeeper-processes-'));
   const program = join(folder, 'server.mjs');
-  buildSync({
-    entryPoints: [fileURLToPath(new URL('./zookeeper-child.ts', import.meta.url))],
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    outfile: program,
-  });
+  writeBundle(new URL('./zookeeper-child.ts', import.meta.url), program);
   const ports = await freePorts(3 * count);
   const members = Array.from(
     { length: count },

@@ -15,7 +15,7 @@ import {
   type ZooKeeperClient,
 } from '../../../src/protocols/zookeeper/client.ts';
 import { type Clock, systemClock } from '../../../src/support/clock.ts';
-import { httpJson } from '../../../src/support/http-client.ts';
+import { httpJson, httpStream } from '../../../src/support/http-client.ts';
 import { createLogger, silentLogger } from '../../../src/support/logger.ts';
 import { createNetwork } from '../../../src/support/network.ts';
 import { type FakeMaster, startFakeMaster } from './fake-master.ts';
@@ -49,7 +49,7 @@ export async function startZooKeeper(data?: string): Promise<ZooKeeperForTests> 
   const file = join(folder, 'zoo.cfg');
   await writeFile(
     file,
-    `tickTime=500\ndataDir=${data ?? join(folder, 'data')}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`,
+    `tickTime=500\nforceSync=no\ndataDir=${data ?? join(folder, 'data')}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n`,
   );
   let end: (() => Promise<void>) | undefined;
   const up = async () => {
@@ -261,16 +261,15 @@ export function apiOf(url: string): MarathonApi & { closeReaders(): void } {
 }
 
 async function readEvents(url: string): Promise<EventReader> {
-  const abort = new AbortController();
-  const response = await fetch(url, { headers: { Accept: 'text/event-stream' }, signal: abort.signal });
+  // A Marathon that doesn't lead redirects to the leader.
+  const response = await httpStream(url, { headers: { Accept: 'text/event-stream' }, maxRedirects: 1 });
   const all: { type: string; data: Record<string, unknown> }[] = [];
   const waiting = new Set<() => void>();
   const ended = (async () => {
     let text = '';
-    const decoder = new TextDecoder();
     try {
-      for await (const chunk of response.body!) {
-        text += decoder.decode(chunk, { stream: true });
+      for await (const chunk of response.setEncoding('utf8')) {
+        text += chunk;
         for (let end = text.indexOf('\r\n\r\n'); end >= 0; end = text.indexOf('\r\n\r\n')) {
           const frame = text.slice(0, end).replace(/^(\r\n)+/, '');
           text = text.slice(end + 4);
@@ -298,7 +297,7 @@ async function readEvents(url: string): Promise<EventReader> {
         waiting.add(check);
         check();
       }),
-    close: () => abort.abort(),
+    close: () => void response.destroy(),
   };
 }
 

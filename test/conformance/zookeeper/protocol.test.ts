@@ -9,6 +9,7 @@ import {
 } from '../../../src/protocols/zookeeper/records.ts';
 import { openAcl, type RawClient } from '../../support/raw-zookeeper-client.ts';
 import { fourLetterWord } from '../../support/real-zookeeper.ts';
+import { kazooTests, nodeClientTests } from './clients.ts';
 import { describeServers } from './targets.ts';
 
 const {
@@ -984,3 +985,6 @@ describeServers('admin words', (bench) => {
     expect(await ask('nope')).toBe('');
   });
 });
+
+describeServers('node-zookeeper-client', nodeClientTests);
+describeServers('kazoo', kazooTests);

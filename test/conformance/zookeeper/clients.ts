@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import zookeeper from 'node-zookeeper-client';
 import { afterAll, expect, test } from 'vitest';
 import { skipped } from '../../support/skipped.ts';
-import { describeServers } from './targets.ts';
+import type { Bench } from './targets.ts';
 
 type Client = ReturnType<typeof zookeeper.createClient>;
 type Callback<T> = (error: unknown, result: T) => void;
@@ -14,7 +14,7 @@ function result<T>(run: (done: Callback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => run((error, value) => (error ? reject(error) : resolve(value))));
 }
 
-describeServers('node-zookeeper-client', (bench) => {
+export function nodeClientTests(bench: Bench): void {
   const clients: Client[] = [];
   afterAll(() => {
     for (const client of clients) client.close();
@@ -118,7 +118,7 @@ describeServers('node-zookeeper-client', (bench) => {
     });
     expect(String(await result((done) => owner.getData(`${root}/a`, null, done)))).toBe('x');
   });
-});
+}
 
 const python = ['/usr/bin/python3', 'python3'].find(
   (program) => spawnSync(program, ['-c', 'import kazoo'], { stdio: 'ignore' }).status === 0,
@@ -126,7 +126,7 @@ const python = ['/usr/bin/python3', 'python3'].find(
 
 const noKazoo = skipped(python !== undefined, 'the client kazoo', 'install python3-kazoo');
 
-describeServers('kazoo', (bench) => {
+export function kazooTests(bench: Bench): void {
   test('nodes, transactions, watches, locks, elections, queues', { tags: ['slow'], skip: noKazoo }, async () => {
     const script = fileURLToPath(new URL('./kazoo_smoke.py', import.meta.url));
     const child = spawn(python!, [script, bench.target.connect]);
@@ -141,4 +141,4 @@ describeServers('kazoo', (bench) => {
     expect(output.trim().split('\n').at(-1), output).toBe('all well');
     expect(code).toBe(0);
   });
-});
+}
