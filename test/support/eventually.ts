@@ -3,7 +3,7 @@ import { sleep } from '../../src/support/retry.ts';
 
 /** Resolves once `check` no longer throws; a busy machine gets its time. Rejects with the last error after half a minute. */
 export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(check, { timeout: 30_000, interval: 5 });
+  return vi.waitFor(check, { timeout: 30_000, interval: 20 });
 }
 
 /**

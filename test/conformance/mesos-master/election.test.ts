@@ -31,7 +31,7 @@ async function folder(): Promise<string> {
 
 /** A ZooKeeper and a way to start masters that contend there. */
 async function begin() {
-  const zookeeper = await startEmbeddedZooKeeper({ servers: 1 });
+  const zookeeper = await startEmbeddedZooKeeper({ servers: 1, settings: { forceSync: 'no' } });
   undo.push(() => zookeeper.close());
   const contend = async (more: readonly string[] = [], appClock?: Clock, ready = true): Promise<TestMaster> => {
     const master = await startMaster(
@@ -71,9 +71,7 @@ async function leads(master: TestMaster): Promise<boolean> {
   return metrics['master/elected'] === 1;
 }
 
-async function untilLeading(master: TestMaster): Promise<void> {
-  while (!(await leads(master)));
-}
+const untilLeading = (master: TestMaster) => expect.poll(() => leads(master)).toBe(true);
 
 const framework = { user: 'me', name: 'f', checkpoint: true, failover_timeout: 3600 };
 

@@ -1,8 +1,8 @@
 /** @module-tag slow */
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { skipped } from '../../support/skipped.ts';
 const docker = `#!/bin/sh
 case $1 in
   version) echo 1.41 ;;
-  run) trap 'exit 143' TERM; echo running; while kill -0 "$PPID" && ! [ -e "$FOLDER/end" ]; do sleep 0.02; done; exit 7 ;;
+  run) trap 'exit 143' TERM; echo running; while kill -0 "$PPID" && ! [ -e "$FOLDER/end" ]; do sleep 0.1; done; exit 7 ;;
 esac
 `;
 
@@ -43,9 +43,9 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
     const run = async (...mappings: string[]) => {
       // Only the necessary programs, to make sure that this tool forwards.
       const path = join(folder, 'bin');
-      execFileSync('mkdir', ['-p', path]);
+      mkdirSync(path);
       for (const name of ['sh', 'rm', 'mv', 'mkfifo', 'sleep', 'cat', 'setsid', tool])
-        execFileSync('ln', ['-sf', findProgram(name) ?? '', join(path, name)]);
+        symlinkSync(findProgram(name) ?? '', join(path, name));
       const [program, ...words] = shell.command;
       const ports = mappings.flatMap((mapping) => ['-p', mapping]);
       const args = ['run', '--net', 'bridge', ...ports, '--name', 'localhost', 'image:1'];

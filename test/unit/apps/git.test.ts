@@ -12,8 +12,9 @@ import { findDockerfile, imageName } from '../../../src/apps/source/image.ts';
 import { skippedWithout } from '../../support/skipped.ts';
 
 let folder: string;
+const settings = ['user.name=t', 'user.email=t@localhost', 'maintenance.auto=false', 'init.templateDir='];
 const git = (...args: string[]) =>
-  execFileSync('git', ['-C', folder, '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args], {
+  execFileSync('git', ['-C', folder, ...settings.flatMap((setting) => ['-c', setting]), ...args], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
   }).trim();

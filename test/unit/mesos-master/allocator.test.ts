@@ -157,7 +157,7 @@ describe('declined offers', () => {
   });
 
   it('take the default for a negative time, and a year at most', () => {
-    const world = createWorld();
+    const world = createWorld({ agentPingTimeoutMs: 3_600_000 });
     world.subscribeAgent();
     const framework = world.subscribe();
     world.decline(framework, world.offers(framework), -1);
