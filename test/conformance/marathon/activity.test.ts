@@ -162,13 +162,14 @@ test('crashes are counted with their last line, without secrets; the next leader
   await hasCrashed('/w1', 3, 3);
   await client().removeApp('/w1/job', force);
   await isDone();
+  // The line of a crash just before the removal is fetched later.
+  await expect.poll(async () => (await entriesOf('/w1'))[1]).toHaveProperty('line');
   const entries = await entriesOf('/w1');
   expect(entries).toMatchObject([
     { type: 'deployment', failure: 'Command exited with status 3' },
-    { type: 'crash', exitCode: 3, node: 'node-1' },
+    { type: 'crash', exitCode: 3, node: 'node-1', line: 'no luck with (removed) and (removed)' },
     { type: 'removal', state: 'succeeded' },
   ]);
-  expect(entries[1]).toMatchObject({ line: 'no luck with (removed) and (removed)' });
 
   await mesos.restartMarathon();
   expect(await entriesOf('/w1')).toEqual(entries);
