@@ -1,64 +1,116 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
+import { jsonInProcess } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const others = join(packageFolder, 'test', 'runners', 'node_modules');
+const run = promisify(execFile);
 
-/** Has the package and the runners installed, and a project for each runner. */
+/** Has the packed package and the runners installed, and a project for each test. */
 let folder: string;
 const uncaught = watchUncaught(() => pathsIn(folder).map((project) => join(project, 'state')));
 afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-runners-')));
   const modules = join(folder, 'node_modules');
-  // Runners translate what isn't in such a folder, so a link would be slow.
-  for (const part of ['package.json', 'bin', 'dist', 'templates'])
-    await cp(join(packageFolder, part), join(modules, 'devcluster', part), { recursive: true });
+  await installPacked(folder);
   await symlink(join(packageFolder, 'node_modules', 'vitest'), join(modules, 'vitest'));
-  for (const name of ['jest', 'mocha', '@playwright']) await symlink(join(others, name), join(modules, name));
+  for (const name of ['jest', 'jest-29', 'mocha', '@playwright', 'nock', 'msw'])
+    await symlink(join(others, name), join(modules, name));
 });
 afterAll(async () => {
   expect(processesNaming(folder)).toEqual([]);
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Whether the runner isn't installed, for `skipIf`. */
-const without = (runner: string) =>
+const without = (name: string) =>
   skipped(
-    existsSync(join(others, runner)),
-    `the library in ${runner}`,
+    existsSync(join(others, name)),
+    `the library with ${name}`,
     'install it by `npm install --prefix test/runners`',
   );
 
-/** Runs the tests in a new project, and returns all that the runner prints. */
-async function runTests(
+const devcluster = '../node_modules/devcluster/bin/devcluster.js';
+const mocha = ['../node_modules/mocha/bin/mocha.js', '--timeout', '60000'];
+const playwright = ['../node_modules/@playwright/test/cli.js', 'test', '--timeout', '60000'];
+
+/** Runs Node.js in a project with these files, and returns all that it prints. */
+async function runIn(
   name: string,
-  command: readonly string[],
+  args: readonly string[],
   files: Record<string, string>,
   variables: Record<string, string> = {},
 ): Promise<string> {
-  const project = join(folder, name);
-  await mkdir(project);
-  for (const [file, text] of Object.entries({ 'package.json': '{}', ...files }))
-    await writeFile(join(project, file), text);
+  const cwd = join(folder, name);
+  await mkdir(cwd, { recursive: true });
+  for (const [file, text] of Object.entries({ 'package.json': '{}', ...files })) await writeFile(join(cwd, file), text);
   // What tells the library about the runner of this test isn't true for that one.
-  const { VITEST, VITEST_POOL_ID, VITEST_WORKER_ID, NODE_ENV, NODE_TEST_CONTEXT, ...env } = process.env;
-  return new Promise((resolve) => {
-    const added = { XDG_STATE_HOME: join(project, 'state'), NO_COLOR: '1', FORCE_COLOR: '0', ...variables };
-    execFile(process.execPath, [...command], { cwd: project, env: { ...env, ...added } }, (_, stdout, stderr) =>
-      resolve(stdout + stderr),
-    );
-  });
+  const { VITEST, VITEST_POOL_ID, VITEST_WORKER_ID, NODE_ENV, NODE_TEST_CONTEXT, ...inherited } = process.env;
+  const env = { ...inherited, XDG_STATE_HOME: join(cwd, 'state'), NO_COLOR: '1', FORCE_COLOR: '0', ...variables };
+  const { stdout, stderr } = await run(process.execPath, args, { cwd, env }).catch((error) => error);
+  return stdout + stderr;
 }
+
+/** Deploys an app that answers 500 and says why, and fails for that. `cluster` is the cluster. */
+const failsBy500 = `
+  const server = "http.createServer((q, s) => { console.error('no table ' + 'orders for', process.env.DB_PASSWORD);" +
+    "s.statusCode = 500; s.end() }).listen(process.env.PORT0, process.env.HOST, () => console.log('listen' + 'ing'))";
+  const env = { DB_PASSWORD: 'Tr0ub' + '4dor-3' };
+  await cluster.deploy({ id: 'web', cmd: 'exec node -e "' + server + '"', env, cpus: 0.1, mem: 64 });
+  const { tasks: [{ host, ports }] } = await cluster.waitFor('web');
+  const status = await cluster.waitFor(() => new Promise((resolve, reject) =>
+    new ClientRequest({ host, port: ports[0] }, (answer) => resolve(answer.resume().statusCode)).on('error', reject).end()));
+  throw new Error('answered ' + status);`;
+
+function expectCause(output: string, test: string): void {
+  expect(output).toContain('answered 500');
+  expect(output.split(`when '${test}' failed`), output).toHaveLength(2);
+  expect(output).toMatch(
+    /stderr of \S*\/web:\n\W+no table orders for \(removed\)\n\W+stdout of \S*\/web:\n\W+listening\n/,
+  );
+  expect(output).not.toContain('Tr0ub4dor');
+}
+
+/** Removes the clusters that were kept. @returns the ids of the apps of each */
+async function removeKept(project: string, output: string): Promise<string[][]> {
+  const cwd = join(folder, project);
+  const env = { ...process.env, XDG_STATE_HOME: join(cwd, 'state') };
+  const kept: string[][] = [];
+  for (const name of new Set(output.match(/(?<=npx devcluster down -c )\S+/g))) {
+    const apps = await jsonInProcess<{ id: string }[]>(['apps', '-c', name], cwd, env);
+    await jsonInProcess(['down', '-c', name], cwd, env);
+    kept.push(apps.map(({ id }) => id));
+  }
+  return kept.sort();
+}
+
+const keep = { DEVCLUSTER_KEEP: '1' };
+
+/** Loads both mocks, so that they refuse every request; `ClientRequest` is the original. */
+const httpMocks = `
+  const { ClientRequest } = require('node:http');
+  require('msw/node').setupServer().listen({ onUnhandledRequest: 'error' });
+  require('nock').disableNetConnect();`;
+const mocksIfInstalled = () =>
+  without('msw') || without('nock') ? `const { ClientRequest } = require('node:http');` : httpMocks;
+const withRequire = `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
+
+/** Ends by its own timeout, which needs real timers and clocks. */
+const timesOut = `
+  await cluster.deploy({ id: 'large', cmd: 'true', cpus: 999 }, { timeoutMs: 300 })
+    .catch((error) => process.stderr.write('ended: ' + error.code + '\\n'));
+  await cluster.marathon.removeApp('/large', { force: true });`;
 
 const small = `cmd: 'sleep 1000', cpus: 0.1, mem: 16`;
 
@@ -101,101 +153,214 @@ function expectReasons(output: string): void {
   expect(output).toContain('refused: CALLER_FAILED');
 }
 
-describe('vitest', () => {
-  it('says why tests and hooks are too slow, and ends their calls', async () => {
-    const output = await runTests('vitest', ['../node_modules/vitest/vitest.mjs', 'run'], {
-      'slow.test.mjs': `
-        import { useCluster } from 'devcluster/vitest';
-        import { beforeAll, describe, expect, test } from 'vitest';
-        const cluster = await useCluster({ nodes: 1 });
-        ${slowTests}`,
+/** @returns how a stack names the line of the file that has this text */
+const lineOf = (file: string, text: string) => `web.test.mjs:${file.slice(0, file.indexOf(text)).split('\n').length}:`;
+
+const hasCause = 'prints what the app of a failed test wrote';
+const hasReasons = 'says why tests and hooks are too slow, and ends their calls';
+
+describe('in vitest, where a setup file enables fake timers and HTTP mocks, the library', () => {
+  const file = `import { useCluster } from 'devcluster/vitest';
+    import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+    const cluster = await useCluster({ nodes: 1, node: 1 });
+    ${slowTests}
+    describe('the app', () => {
+      afterEach(() => cluster.reset());
+      test('answers', async () => { ${timesOut} ${failsBy500} });
+      test('crashes', async () => {
+        await cluster.deploy({ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16 });
+      });
     });
+    test('has a bug', async () => {
+      await cluster.waitFor(() => { throw new TypeError('my bug'); });
+    }, 2_000);
+    test('has a misspelt name', async () => {
+      await cluster.waitFor('wbe', { timeoutMs: 100 });
+    });
+    test('stops the cluster', async () => {
+      await cluster.stop();
+      expect(1).toBe(2);
+    });`;
+  let output: string;
+  beforeAll(async () => {
+    output = await runIn('vitest', ['../node_modules/vitest/vitest.mjs', 'run'], {
+      'vitest.config.mjs': `export default { test: { setupFiles: ['./setup.mjs'], testTimeout: 60_000, hookTimeout: 60_000 } };`,
+      'setup.mjs': `${withRequire} import { vi } from 'vitest';
+        vi.useFakeTimers({ now: new Date('2020-01-01') });
+        ${mocksIfInstalled()}
+        globalThis.ClientRequest = ClientRequest;`,
+      'web.test.mjs': file,
+    });
+  });
+
+  it(`${hasCause}, though a hook resets the cluster`, () => {
+    expectCause(output, 'the app answers');
+    expect(output).toMatch(/ended: DEPLOYMENT_/);
+  });
+
+  it(hasReasons, () => {
     expectReasons(output);
     expect(output).toContain("when 'a suite beforeAll' failed");
     expect(output.match(/(?:Test|Hook) timed out/g), output).toHaveLength(1);
-    expect(output).toMatch(/Tests +3 failed \| 2 passed \| 1 skipped/);
+    expect(output).toMatch(/Tests +8 failed \| 2 passed \| 1 skipped/);
   });
 
-  it("shows the line of the test that failed, and the cause in the library's words", async () => {
-    const output = await runTests('vitest-errors', ['../node_modules/vitest/vitest.mjs', 'run'], {
-      'wrong.test.mjs': `import { useCluster } from 'devcluster/vitest';
-        import { expect, test } from 'vitest';
-        const cluster = await useCluster({ nodes: 1, node: 1 });
-        test('crashes', async () => {
-          await cluster.deploy({ id: 'crash', cmd: 'exit 3', cpus: 0.1, mem: 16 });
-        }, 60_000);
-        test('has a bug', async () => {
-          await cluster.waitFor(() => { throw new TypeError('my bug'); });
-        }, 2_000);
-        test('has a misspelt name', async () => {
-          await cluster.waitFor('wbe', { timeoutMs: 100 });
-        });
-        test('stops the cluster', async () => {
-          await cluster.stop();
-          expect(1).toBe(2);
-        });`,
-    });
+  it('shows the line of the test that failed, and the cause in its own words', () => {
     expect(output).toContain("devcluster: options: node: unknown key 'node' (did you mean 'nodes'?)");
-    for (const line of [5, 8, 11, 15]) expect(output).toMatch(new RegExp(`\\n ❯ wrong\\.test\\.mjs:${line}:`));
+    for (const text of ['exit 127', 'my bug', 'wbe', 'toBe(2)']) expect(output).toContain(`\n ❯ ${lineOf(file, text)}`);
     expect(output).toContain("stop it with `cluster.marathon.patchApp('/crash', { instances: 0 }, { force: true })`");
     expect(output).toContain('Caused by: TypeError: my bug');
     expect(output).toContain("at last: App '/wbe' does not exist\nHint: See cluster.marathon.apps().\n ❯");
     expect(output).toContain('devcluster: no report: the cluster was stopped');
-    expect(output).toMatch(/Tests +4 failed/);
     expect(output).not.toContain('Unhandled');
   });
 });
 
-describe.skipIf(without('jest'))('Jest', () => {
-  it('says why tests and hooks are too slow, and ends their calls', async () => {
-    const output = await runTests('jest', ['../node_modules/jest/bin/jest.js'], {
-      'slow.test.js': `
-        const { startCluster } = require('devcluster');
-        let cluster;
-        beforeAll(async () => { cluster = await startCluster({ nodes: 1 }); }, 60_000);
-        afterAll(() => cluster.stop());
-        ${slowTests}`,
+describe('in node:test, where fake timers and HTTP mocks are enabled after the import, the library', () => {
+  const file = `${withRequire} import assert from 'node:assert/strict';
+    import { before, describe, mock, test } from 'node:test';
+    import { useCluster } from 'devcluster/node-test';
+    mock.timers.enable();
+    ${mocksIfInstalled()}
+    const cluster = await useCluster({ nodes: 1 });
+    let later;
+    before(() => { later = cluster.waitFor('later', { timeoutMs: 120_000 }); });
+    test('goes on', { timeout: 1_000 }, () =>
+      cluster.waitFor(() => false).catch((error) => console.log('ended: ' + error.code)));
+    test('is not disturbed', async () => {
+      await cluster.deploy({ id: 'later', ${small} });
+      assert.equal((await later).id, '/later');
     });
-    expectReasons(output);
-    expect(output.match(/^ {4}thrown: "Exceeded timeout/gm), output).toHaveLength(1);
-    expect(output).toMatch(/Tests: +4 failed, 2 passed/);
-    for (const failed of ['goes on', 'a suite beforeAll']) expect(output).toContain(`when '${failed}' failed`);
-    const saved = join(folder, 'jest', 'test-results', 'devcluster', 'slow.test.js');
-    expect(await readdir(saved)).toEqual(['a-suite-beforeAll', 'goes-on', 'is-short', 'waits']);
+    test('fails', async () => {
+      await cluster.marathon.app('/absent');
+    });
+    test('answers', async () => { ${timesOut} ${failsBy500} });
+    describe('a suite', () => {
+      before(() => cluster.waitFor('absent'), { timeout: 8_000 });
+      test('is not reached', () => {});
+    });`;
+  let output: string;
+  beforeAll(async () => {
+    output = await runIn('node-test', ['--test', 'web.test.mjs'], { 'web.test.mjs': file });
   });
-});
 
-describe('node:test', () => {
-  it('ends the calls of tests that are too slow, and reports failed hooks', async () => {
-    const output = await runTests('node-test', ['--test', 'slow.test.mjs'], {
-      'slow.test.mjs': `
-        import assert from 'node:assert/strict';
-        import { before, describe, test } from 'node:test';
-        import { useCluster } from 'devcluster/node-test';
-        const cluster = await useCluster({ nodes: 1 });
-        let later;
-        before(() => { later = cluster.waitFor('later', { timeoutMs: 120_000 }); });
-        test('goes on', { timeout: 1_000 }, () =>
-          cluster.waitFor(() => false).catch((error) => console.log('ended: ' + error.code)));
-        test('is not disturbed', async () => {
-          await cluster.deploy({ id: 'later', ${small} });
-          assert.equal((await later).id, '/later');
-        });
-        test('fails', async () => {
-          await cluster.marathon.app('/absent');
-        });
-        describe('a suite', () => {
-          before(() => cluster.waitFor('absent'), { timeout: 8_000 });
-          test('is not reached', () => {});
-        });`,
-    });
+  it(hasCause, () => {
+    expectCause(output, 'answers');
+    expect(output).toMatch(/ended: DEPLOYMENT_/);
+  });
+
+  it('ends the calls of tests that are too slow, and reports failed hooks', () => {
     expect(output).toContain('ended: CALLER_FAILED');
     expect(output).toContain("devcluster: waiting for the app /absent: App '/absent' does not exist");
     expect(output).toContain("when 'hooks' failed");
-    expect(output).toMatch(/slow\.test\.mjs:15:/);
+    expect(output).toContain(lineOf(file, "app('/absent')"));
     expect(output).toMatch(/pass 1\n/);
   });
 });
+
+/** Runs these tests, then two that pass and three that fail, with fake timers from the configuration and with nock. */
+const runJest = (jest: string, tests: string, more: Record<string, string> = {}) =>
+  runIn(jest, [`../node_modules/${jest}/bin/jest.js`, '--runInBand'], {
+    ...more,
+    'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: 60_000, transform: {} };`,
+    'web.test.js': `const { ClientRequest } = require('node:http');
+      require('nock').disableNetConnect();
+      const { startCluster } = require('devcluster');
+      let cluster;
+      beforeAll(async () => { cluster = await startCluster({ nodes: 1 }); });
+      afterAll(() => cluster.stop());
+      ${tests}
+      test('calls back', (done) => { cluster.status().then(() => done()); });
+      test.concurrent('is concurrent', () => cluster.status());
+      for (const hook of ['beforeAll', 'beforeEach'])
+        describe('a broken suite', () => {
+          globalThis[hook](() => { throw new Error('on purpose'); });
+          test('is not reached', () => {});
+        });
+      describe('the app', () => {
+        afterEach(() => cluster.reset());
+        test('answers', async () => { jest.setSystemTime(0); ${timesOut} ${failsBy500} });
+      });`,
+  });
+const reportsOf = (jest: string) => readdir(join(folder, jest, 'test-results', 'devcluster', 'web.test.js'));
+const brokenSuites = ['a-broken-suite-beforeAll', 'a-broken-suite-beforeEach'];
+
+describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () => {
+  let output: string;
+  beforeAll(async () => {
+    output = await runJest('jest', slowTests);
+  });
+
+  it(hasCause, () => {
+    expectCause(output, 'the app answers');
+    expect(output).toMatch(/ended: DEPLOYMENT_/);
+  });
+
+  it(hasReasons, async () => {
+    expectReasons(output);
+    expect(output.match(/^ {4}thrown: "Exceeded timeout/gm), output).toHaveLength(1);
+    expect(output).toMatch(/Tests: +7 failed, 4 passed/);
+    for (const failed of ['goes on', 'a suite beforeAll']) expect(output).toContain(`when '${failed}' failed`);
+    const failed = ['a-suite-beforeAll', 'goes-on', 'is-short', 'the-app-answers', 'waits'];
+    expect(await reportsOf('jest')).toEqual([...brokenSuites, ...failed]);
+  });
+});
+
+describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library', () => {
+  let output: string;
+  beforeAll(async () => {
+    output = await runJest('jest-29', `test('waits', () => cluster.waitFor('absent'), 2_000);`, {
+      'again.test.js': `test('loads', () => {
+          for (let i = 0; i < 6; i++) jest.isolateModules(() => require('devcluster'));
+          const state = Object.getOwnPropertySymbols(globalThis).find((key) => key.description === 'JEST_STATE_SYMBOL');
+          expect(globalThis[state].rootDescribeBlock.hooks.length).toBeLessThan(30);
+        });`,
+    });
+  });
+
+  it(`${hasCause}, and says why a test is too slow`, async () => {
+    expectCause(output, 'the app answers');
+    expect(output).toMatch(/ended: DEPLOYMENT_/);
+    expect(output).toMatch(/waitFor\(\) didn't finish in the [\d.]+ s left of the test's time/);
+    expect(output).toMatch(/Tests: +4 failed, 3 passed/);
+    expect(await reportsOf('jest-29')).toEqual([...brokenSuites, 'the-app-answers', 'waits']);
+  });
+
+  it("doesn't multiply the hooks when it is loaded again and again", () => {
+    expect(output).toMatch(/PASS \S*again\.test\.js/);
+  });
+});
+
+describe('mocks', () => {
+  it("node:test's fake timers from before the import are named at once", async () => {
+    const output = await runIn('early', ['early.js'], {
+      'early.js': `require('node:test').mock.timers.enable();
+        require('devcluster').startCluster().catch((error) => console.log(error.code, error.message));`,
+    });
+    expect(output).toContain("FAKE_TIMERS node:test's fake timers were enabled before devcluster was loaded");
+  });
+
+  it.skipIf(without('nock') || without('msw'))("don't get the requests for Docker", async () => {
+    const socket = join(folder, 'docker.sock');
+    const server = createServer((_, answer) => answer.end('{"Version":"1.13","ApiVersion":"1.26"}')).listen(socket);
+    const start = `startCluster({ nodes: 1, runtime: 'docker' }).catch((error) => console.log(error.code));`;
+    const files = {
+      'start.mjs': `${withRequire} ${httpMocks} const { startCluster } = await import('devcluster'); ${start}`,
+      'start.cjs': `const { startCluster } = require('devcluster'); ${httpMocks} ${start}`,
+    };
+    try {
+      for (const file of Object.keys(files))
+        expect(await runIn('docker', [file], files, { DOCKER_HOST: `unix://${socket}` })).toBe('DOCKER_TOO_OLD\n');
+    } finally {
+      server.close();
+    }
+  });
+});
+
+const required = `const { ClientRequest } = require('node:http'); const { joinCluster, startCluster } = require('devcluster'); let cluster;`;
+const start1 = 'cluster = await startCluster({ nodes: 1 });';
+const join1 = 'cluster = await joinCluster({ start: { nodes: 1 } });';
+const leave = 'await cluster.reset(); await cluster.stop();';
 
 /** For runners with parallel workers: each has an app of the same name at the same time, and one test is too slow. */
 const ownApps = `
@@ -209,27 +374,37 @@ function expectOwnPlaces(output: string): void {
   expect(output).toMatch(/\b2 passing|2 passed/);
 }
 
-/** With DEVCLUSTER_KEEP=1, runs a file with a failing test, and removes the cluster that stays. */
-async function expectKept(name: string, command: readonly string[], file: string, text: string): Promise<void> {
-  const output = await runTests(name, command, { [file]: text }, { DEVCLUSTER_KEEP: '1' });
-  expect(output).toMatch(/1 failing|1 failed/);
-  const cluster = /npx devcluster down -c (\S+)/.exec(output)?.[1] ?? expect.fail(output);
-  const env = { ...process.env, XDG_STATE_HOME: join(folder, name, 'state') };
-  const devcluster = (...args: string[]) =>
-    promisify(execFile)(process.execPath, [join(packageFolder, 'bin/devcluster.js'), ...args, '-c', cluster], { env });
-  const apps = JSON.parse((await devcluster('apps', '--json')).stdout) as object[];
-  await devcluster('down');
-  expect(apps).toMatchObject([{ id: '/job' }]);
-}
-
 const setUp = `const { startRun, stopRun } = require('devcluster/global-setup');`;
 
-describe.skipIf(without('mocha'))('Mocha', () => {
+describe.skipIf(without('mocha'))('in Mocha, the library', () => {
+  it(`${hasCause}, once for each failed test`, async () => {
+    const output = await runIn('mocha', [...mocha, 'web.js'], {
+      'web.js': `${required}
+        describe('the app', () => {
+          before(async () => { ${join1} });
+          after(async () => { ${leave} });
+          describe('by hand', () => {
+            afterEach(() => cluster.report('report', { failed: true }));
+            it('fails', () => { throw new Error('on purpose'); });
+          });
+          describe('alone', () => {
+            it('answers', async () => { ${failsBy500} });
+            it('passes', () => {});
+          });
+        });`,
+    });
+    expectCause(output, 'the app alone answers');
+    expect(output.match(/(?<=devcluster: the cluster \S+ when ).*/g)).toEqual([
+      "'the app by hand fails' failed",
+      "'the app alone answers' failed",
+    ]);
+    expect(output).toMatch(/1 passing.*\n +2 failing/);
+  });
+
   it('has a place for each worker, and says what a slow test waits for', async () => {
     const file = `
       const { joinCluster } = require('devcluster');
-      describe('a worker', function () {
-        this.timeout(60_000);
+      describe('a worker', () => {
         let cluster;
         before(async () => { cluster = await joinCluster(); });
         after(() => cluster.stop());
@@ -237,9 +412,9 @@ describe.skipIf(without('mocha'))('Mocha', () => {
         NEXT
       });`;
     const slow = `it('is too slow', async function () { this.timeout(8_000); ${slowTest} });`;
-    const output = await runTests(
-      'mocha',
-      ['../node_modules/mocha/bin/mocha.js', '--parallel', '--jobs', '2', '--require', './cluster.js', 'a.js', 'b.js'],
+    const output = await runIn(
+      'mocha-workers',
+      [...mocha, '--parallel', '--jobs', '2', '--require', './cluster.js', 'a.js', 'b.js'],
       {
         'cluster.js': `${setUp}
           exports.mochaGlobalSetup = () => startRun({ nodes: 1 });
@@ -251,27 +426,30 @@ describe.skipIf(without('mocha'))('Mocha', () => {
     expectOwnPlaces(output);
   });
 
-  it('keeps the cluster of a failed test', () =>
-    expectKept(
-      'mocha-kept',
-      ['../node_modules/mocha/bin/mocha.js', 'kept.js'],
-      'kept.js',
-      `const { startCluster } = require('devcluster');
-      describe('kept', function () {
-        this.timeout(60_000);
-        let cluster;
-        before(async () => { cluster = await startCluster({ nodes: 1 }); });
+  it('keeps the clusters of a failed `before` hook and of a failed test', async () => {
+    const file = `${required}
+      describe('the app', () => {
+        before(async () => { ${join1} ${failsBy500} });
+        after(async () => { ${leave} });
+        it('answers', () => {});
+      });
+      describe('by hand', () => {
+        before(async () => { ${start1} });
         after(() => cluster.stop());
         afterEach(async function () {
           if (this.currentTest.state === 'failed') await cluster.report('report', { failed: true });
           await cluster.reset();
         });
         it('fails', async () => { await cluster.deploy({ id: 'job', ${small} }); throw new Error('on purpose'); });
-      });`,
-    ));
+      });`;
+    const output = await runIn('mocha-kept', [...mocha, 'web.js'], { 'web.js': file }, keep);
+    expect(await removeKept('mocha-kept', output), output).toEqual([['/job'], ['/web']]);
+    expectCause(output, 'the app "before all" hook for "answers"');
+    expect(output).toContain('2 failing');
+  });
 });
 
-describe.skipIf(without('@playwright/test'))('Playwright Test', () => {
+describe.skipIf(without('@playwright/test'))('in Playwright Test, the library', () => {
   it('has a place for each worker, and says what a slow test waits for', async () => {
     const file = `
       const { test } = require('@playwright/test');
@@ -281,10 +459,10 @@ describe.skipIf(without('@playwright/test'))('Playwright Test', () => {
       test.afterAll(() => cluster.stop());
       test('has its own apps', async () => { ${ownApps} });`;
     const slow = `test('is too slow', async () => { test.setTimeout(8_000); ${slowTest} });`;
-    const output = await runTests('playwright', ['../node_modules/@playwright/test/cli.js', 'test'], {
+    const output = await runIn('playwright-workers', playwright, {
       'cluster.js': `${setUp}
         module.exports = async () => { await startRun({ nodes: 1 }); return stopRun; };`,
-      'playwright.config.js': `module.exports = { globalSetup: './cluster.js', workers: 2, timeout: 60_000 };`,
+      'playwright.config.js': `module.exports = { globalSetup: './cluster.js', workers: 2 };`,
       'a.spec.js': file,
       'b.spec.js': file + slow,
     });
@@ -292,20 +470,47 @@ describe.skipIf(without('@playwright/test'))('Playwright Test', () => {
     expect(output).toMatch(/waitFor\(\) was ended by stop\(\); it was waiting for the app \/w\d+\/absent: App/);
   });
 
-  it('keeps the cluster of a failed test', () =>
-    expectKept(
-      'playwright-kept',
-      ['../node_modules/@playwright/test/cli.js', 'test'],
-      'kept.spec.js',
-      `const { test } = require('@playwright/test');
-      const { startCluster } = require('devcluster');
-      let cluster;
-      test.beforeAll(async () => { cluster = await startCluster({ nodes: 1 }); });
-      test.afterAll(() => cluster.stop());
-      test.afterEach(async ({}, { status, expectedStatus }) => {
-        if (status !== expectedStatus) await cluster.report('report', { failed: true });
-        await cluster.reset();
-      });
-      test('fails', async () => { await cluster.deploy({ id: 'job', ${small} }); throw new Error('on purpose'); });`,
-    ));
+  it('keeps the clusters of a failed `beforeAll` and of a failed test', async () => {
+    const files = {
+      'hook.spec.js': `${required} const { test } = require('@playwright/test');
+        test.beforeAll(async () => { ${join1} ${failsBy500} });
+        test.afterAll(async () => { ${leave} });
+        test('answers', () => {});`,
+      'by-hand.spec.js': `${required} const { test } = require('@playwright/test');
+        test.beforeAll(async () => { ${start1} });
+        test.afterAll(() => cluster.stop());
+        test.afterEach(async ({}, { status, expectedStatus }) => {
+          if (status !== expectedStatus) await cluster.report('report', { failed: true });
+          await cluster.reset();
+        });
+        test('fails', async () => { await cluster.deploy({ id: 'job', ${small} }); throw new Error('on purpose'); });`,
+    };
+    const output = await runIn('playwright-kept', playwright, files, keep);
+    expect(await removeKept('playwright-kept', output), output).toEqual([['/job'], ['/web']]);
+    expectCause(output, 'answers');
+    expect(output).toContain('2 failed');
+  });
+});
+
+it('`run` prints and saves what apps and pods wrote, also after reset() and stop(), and without passwords', async () => {
+  const shell = `echo refused $DB_PASSWORD >&2; touch ${join(folder, 'run', 'ready')}; sleep 1000`;
+  const containers = [{ name: 'main', resources: { cpus: 0.1, mem: 16 }, exec: { command: { shell } } }];
+  const output = await runIn('run', [devcluster, 'run', '--nodes', '1', '--', 'sh', 'tests.sh'], {
+    'pod.json': JSON.stringify({ id: '/pair', environment: { DB_PASSWORD: 'tell-nobody-7' }, containers }),
+    'web.js': `${required} (async () => { ${join1} try { ${failsBy500} } finally { ${leave} } })();`,
+    'tests.sh': `curl -fsS -o /dev/null -H 'Content-Type: application/json' -d @pod.json "$MARATHON_URL/v2/pods" || exit
+      until [ -e ready ]; do sleep 0.1; done
+      node web.js`,
+  });
+  const ofPod = /stderr of \/pair:\n\W+refused \(removed\)\n/;
+  expect(output).toMatch(ofPod);
+  expectCause(output.replace(ofPod, ''), 'sh');
+  const saved = await readFile(join(folder, 'run/test-results/devcluster/devcluster-run/sh/tasks.log'), 'utf8');
+  expect(saved).toContain('/stderr no table orders for (removed)\n');
+});
+
+it('DEVCLUSTER_KEEP=1 keeps a cluster whose first apps fail', async () => {
+  const file = `require('devcluster').startCluster({ nodes: 1, apps: [{ id: 'crash', cmd: 'exit 127', cpus: 0.1, mem: 16 }] });`;
+  const output = await runIn('first-apps', ['start.js'], { 'start.js': file }, keep);
+  expect(await removeKept('first-apps', output), output).toEqual([['/crash']]);
 });
