@@ -1,10 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterEach, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
@@ -15,18 +12,6 @@ async function writeProgram(path: string, text: string): Promise<void> {
   await mkdir(dirname(join(place.folder, path)), { recursive: true });
   await writeFile(join(place.folder, path), text, { mode: 0o755 });
 }
-
-it("the action passes on every line of `options`, and describes `artifact` for a matrix's jobs", async () => {
-  place = await createWorkplace();
-  const action = parse(await readFile(new URL('../../action.yml', import.meta.url), 'utf8'));
-  await writeProgram('node_modules/.bin/devcluster', '#!/bin/sh\nprintf "[%s]" "$@"');
-  const files = { GITHUB_ENV: '/dev/null', GITHUB_OUTPUT: '/dev/null' };
-  const env = { ...place.environment, ...files, NAME: 'ci', OPTIONS: '--nodes 1\n--seed *\n' };
-  const args = ['-e', '-o', 'pipefail', '-c', action.runs.steps[0].run];
-  const { stdout } = await promisify(execFile)('bash', args, { cwd: place.folder, env });
-  expect(stdout).toContain('[up][--no-samples][--cluster][ci][--nodes][1][--seed][*][env]');
-  expect(action.inputs.artifact.description).toContain('matrix');
-});
 
 it('`onboard` uses the configuration that is named, and writes no other', async () => {
   place = await createWorkplace();

@@ -37,13 +37,12 @@ beforeAll(async () => {
 });
 afterAll(() => place?.close());
 
-const printSeen = `fetch(process.env.MARATHON_URL + '/v2/apps/' + process.argv[1]).then((answer) => answer.json())
-  .then(({ app }) => console.log(JSON.stringify({ env: app.env, zookeeper: process.env.ZK_HOSTS })))`;
+const printSeen = 'echo "$ZK_HOSTS"; curl -fsS "$MARATHON_URL/v2/apps/$0"';
 
 async function onOwnCluster(id: string, ...args: string[]): Promise<Outcome> {
   const { code, stderr: said } = await place.run(...args);
   if (code !== 0) return { code, said };
-  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.json<{ MARATHON_URL: string; ZK_HOSTS: string }>('env');
+  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.query<{ MARATHON_URL: string; ZK_HOSTS: string }>('env');
   const { app } = (await (await fetch(`${MARATHON_URL}/v2/apps/${id}`)).json()) as {
     app: { env: Record<string, string> };
   };
@@ -57,8 +56,10 @@ const entryPoints: Record<
   deploy: (id, file) => onOwnCluster(id, 'deploy', file),
   up: (id) => onOwnCluster(id, 'up'),
   async run(id) {
-    const { code, stdout, stderr: said } = await place.run('run', '--', process.execPath, '-e', printSeen, id);
-    return { code, said, ...(code === 0 && { seen: JSON.parse(stdout) }) };
+    const { code, stdout, stderr: said } = await place.run('run', '--', 'sh', '-c', printSeen, id);
+    if (code !== 0) return { code, said };
+    const [zookeeper = '', answer = ''] = stdout.split('\n');
+    return { code, said, seen: { env: JSON.parse(answer).app.env, zookeeper } };
   },
   async library(id, file, settings) {
     const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
@@ -19,7 +19,7 @@ interface Step {
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const action = parse(await readFile(join(checkout, 'action.yml'), 'utf8')) as {
-  inputs: Record<string, { default: string }>;
+  inputs: Record<string, { default: string; description: string }>;
   outputs: Record<string, { value: string }>;
   runs: { using: string; steps: Step[] };
 };
@@ -28,16 +28,27 @@ let place: Workplace;
 let temp: string;
 /** Where GitHub's runner would have the action's files. */
 let actionPath: string;
-beforeEach(async () => {
+beforeAll(async () => {
   place = await createWorkplace();
   temp = join(place.folder, 'runner-temp');
-  await mkdir(temp);
   // Not the checkout: if that has no dist/types, the action runs `npm ci` there, under the tests that are running.
   actionPath = join(place.folder, 'action');
   await mkdir(join(actionPath, 'dist', 'types'), { recursive: true });
   await symlink(join(checkout, 'bin'), join(actionPath, 'bin'));
 });
-afterEach(() => place.close());
+afterAll(() => place.close());
+beforeEach(() => mkdir(temp));
+afterEach(async () => {
+  for (const folder of [temp, join(place.folder, 'node_modules')]) await rm(folder, { recursive: true, force: true });
+});
+
+/** Gives the project a devcluster of its own, which runs this script. @returns its path */
+async function installOwn(script: string): Promise<string> {
+  const own = join(place.folder, 'node_modules', '.bin', 'devcluster');
+  await mkdir(dirname(own), { recursive: true });
+  await writeFile(own, `#!/bin/sh\n${script}`, { mode: 0o755 });
+  return own;
+}
 
 /** The environment file and the outputs as GitHub's runner reads them. */
 async function assignments(file: string): Promise<Record<string, string>> {
@@ -108,19 +119,23 @@ describe("the action's steps", () => {
   });
 
   it('use the devcluster of the project if it has one', async () => {
-    const own = join(place.folder, 'node_modules', '.bin', 'devcluster');
-    await mkdir(dirname(own), { recursive: true });
-    await writeFile(own, '#!/bin/sh\necho "its own: $1"', { mode: 0o755 });
+    const own = await installOwn('echo "its own: $1"');
     const { output } = await runStep('start', { name: place.cluster, version: '1.2.3' });
     expect(output).toContain('its own: up\n');
     expect(output).toMatch(/^::warning::The input 'version' is ignored/m);
     expect((await assignments(join(temp, 'env'))).DEVCLUSTER).toBe(own);
   });
 
+  it("pass on every line of `options`, and describe `artifact` for a matrix's jobs", async () => {
+    await installOwn('printf "[%s]" "$@"');
+    const { code, output } = await runStep('start', { name: 'ci', options: '--nodes 1\n--seed *\n' });
+    expect(code, output).toBe(0);
+    expect(output).toContain('[up][--no-samples][--cluster][ci][--nodes][1][--seed][*][env]');
+    expect(action.inputs.artifact?.description).toContain('matrix');
+  });
+
   it("name the cluster after the runner, and remove a killed job's only at the first use", async () => {
-    const own = join(place.folder, 'node_modules', '.bin', 'devcluster');
-    await mkdir(dirname(own), { recursive: true });
-    await writeFile(own, '#!/bin/sh\necho "called: $*"', { mode: 0o755 });
+    await installOwn('echo "called: $*"');
     const called = async (id: string, env = {}) =>
       [...(await runStep(id, {}, env)).output.matchAll(/called: (\S+) .*--cluster (\S+)/g)].map(([, ...what]) => what);
     const first = await called('start');

@@ -11,6 +11,7 @@ import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
+import { jsonInProcess } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const examples = join(packageFolder, 'examples');
@@ -19,6 +20,8 @@ const run = promisify(execFile);
 let folder: string;
 /** A project that has the package installed, packed as it would be published, and nothing else. */
 let installed: string;
+/** Has the package and vitest installed, for the projects in it. */
+let projects: string;
 let stateHome: string;
 let project: string;
 let running: ChildProcess[] = [];
@@ -28,7 +31,9 @@ afterAll(() => uncaught.close());
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'fixture-examples-')));
   installed = join(folder, 'installed');
-  await installPacked(installed);
+  projects = join(folder, 'projects');
+  for (const each of [installed, projects]) await installPacked(each);
+  await symlink(join(packageFolder, 'node_modules', 'vitest'), join(projects, 'node_modules', 'vitest'));
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 afterEach(() => {
@@ -36,14 +41,11 @@ afterEach(() => {
   running = [];
 });
 
-/** A project with the package and vitest installed. */
 async function createProject(name: string, from?: string): Promise<void> {
-  project = join(folder, name);
+  project = join(projects, name);
   stateHome = join(folder, `${name}-state`);
-  await mkdir(join(project, 'node_modules'), { recursive: true });
+  await mkdir(project);
   if (from) await cp(join(examples, from), project, { recursive: true });
-  await cp(join(installed, 'node_modules'), join(project, 'node_modules'), { recursive: true });
-  await symlink(join(packageFolder, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
 }
 
 function startVitest(added: Record<string, string> = {}): {
@@ -51,7 +53,7 @@ function startVitest(added: Record<string, string> = {}): {
   ended: Promise<{ code: number | null; output: string }>;
 } {
   const { VITEST, VITEST_POOL_ID, VITEST_WORKER_ID, NODE_ENV, ...env } = process.env;
-  const child = spawn(process.execPath, [join(project, 'node_modules/vitest/vitest.mjs'), 'run', '--no-color'], {
+  const child = spawn(process.execPath, ['../node_modules/vitest/vitest.mjs', 'run', '--no-color'], {
     cwd: project,
     env: { ...env, XDG_STATE_HOME: stateHome, NO_COLOR: '1', ...added },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -66,8 +68,8 @@ function startVitest(added: Record<string, string> = {}): {
 const untilNothingIsLeft = () =>
   vi.waitFor(
     async () => {
-      expect(processesNaming(`${stateHome}/devcluster/`)).toEqual([]);
       expect(await readdir(join(stateHome, 'devcluster')).catch(() => [])).toEqual([]);
+      expect(processesNaming(`${stateHome}/devcluster/`)).toEqual([]);
     },
     { timeout: 60_000, interval: 100 },
   );
@@ -135,10 +137,12 @@ describe('the example for vitest, with the packed package', () => {
   });
 
   it('leaves nothing behind when it is killed in the middle', async () => {
+    await createProject('killed', 'vitest');
     const { child, ended } = startVitest();
-    await vi.waitFor(() => expect(processesNaming('MARATHON_APP_ID=/w').length).toBeGreaterThan(0), {
+    const files = () => readdir(stateHome, { recursive: true });
+    await vi.waitFor(async () => expect(await files()).toContainEqual(expect.stringMatching(/\/runs\/.*\/stdout$/)), {
       timeout: 60_000,
-      interval: 20,
+      interval: 200,
     });
     child.kill('SIGKILL');
     await ended;
@@ -231,13 +235,11 @@ describe('test files that fail', () => {
     const { output } = await startVitest({ DEVCLUSTER_KEEP: '1' }).ended;
     const name = /npx devcluster open -c (\S+)/.exec(output)?.[1] ?? expect.fail(output);
     const env = { ...process.env, XDG_STATE_HOME: stateHome };
-    const devcluster = (...args: string[]) =>
-      run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), ...args, '-c', name], { env });
-    const status = JSON.parse((await devcluster('status', '--json')).stdout);
+    const status = await jsonInProcess(['status', '-c', name], project, env);
     expect(status).toMatchObject({ state: 'running', endpoints: { console: expect.stringMatching(/^http/) } });
-    const apps = JSON.parse((await devcluster('apps', '--json')).stdout) as { id: string }[];
+    const apps = await jsonInProcess<{ id: string }[]>(['apps', '-c', name], project, env);
     expect(apps.map(({ id }) => id)).toEqual([expect.stringMatching(/^\/w1-\w+\/job$/)]);
-    await devcluster('down');
+    await run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), 'down', '-c', name], { env });
     await untilNothingIsLeft();
   });
 

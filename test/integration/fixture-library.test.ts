@@ -193,6 +193,7 @@ describe('a cluster of three nodes', () => {
     await cluster.marathon.removeApp('/crash', { force: true });
     expect(await cluster.deploy(crash, { mayEnd: true })).toMatchObject([{ state: 'success', apps: ['/crash'] }]);
     await cluster.waitFor(async () => (await cluster.marathon.app('/crash'))?.lastTaskFailure);
+    await cluster.marathon.removeApp('/crash', { force: true });
   });
 
   it('writes a report with the history of calls', async () => {
@@ -218,11 +219,21 @@ describe('a cluster of three nodes', () => {
 });
 
 describe('stop', () => {
-  it('can be called twice, leaves nothing behind, and later calls fail with a special error', async () => {
+  it('ends calls, can be called twice, leaves nothing behind, and later calls fail with a special error', async () => {
     const cluster = await start();
-    await cluster.deploy(job('job'));
+    const unhealthy = job('job', { healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' } }] });
+    const ended = Promise.all([cluster.waitFor('absent'), cluster.deploy(unhealthy)].map(errorOf));
+    await cluster.waitFor(async () => (await cluster.marathon.app('/job')).tasksRunning === 1);
     await Promise.all([cluster.stop(), cluster.stop()]);
     await cluster.stop();
+    // They say what they were waiting for, and where they were made.
+    for (const [i, reason] of [/^waitFor\(\) .* the app \/absent/, /^deploy\(\) .* \/job/].entries()) {
+      const error = (await ended)[i]!;
+      expect([error.name, error.code]).toEqual(['ClusterStoppedError', 'CLUSTER_STOPPED']);
+      expect(error.message).toMatch(reason);
+      expect(error.message).toContain('was ended by stop(); it was waiting for');
+      expect(error.stack).toContain('fixture-library.test.ts');
+    }
     const errors = await Promise.all(
       [
         cluster.deploy(job('more')),
@@ -236,27 +247,6 @@ describe('stop', () => {
     for (const error of errors) expect([error.name, error.code]).toEqual(['ClusterStoppedError', 'CLUSTER_STOPPED']);
     expect(await clusters()).not.toContain(cluster.name);
     expect(processesNaming(`${stateHome}/devcluster/${cluster.name}/`)).toEqual([]);
-  });
-
-  it('ends calls, which say what they were waiting for and where they were made', async () => {
-    const cluster = await start();
-    const unhealthy = job('job', { healthChecks: [{ protocol: 'COMMAND', command: { value: 'false' } }] });
-    const ended = Promise.all([cluster.waitFor('absent'), cluster.deploy(unhealthy)].map(errorOf));
-    await cluster.waitFor(async () => (await cluster.marathon.apps()).length === 1);
-    await cluster.stop();
-    for (const [i, reason] of [/^waitFor\(\) .* the app \/absent/, /^deploy\(\) .* \/job/].entries()) {
-      const error = (await ended)[i]!;
-      expect([error.name, error.code]).toEqual(['ClusterStoppedError', 'CLUSTER_STOPPED']);
-      expect(error.message).toMatch(reason);
-      expect(error.message).toContain('was ended by stop(); it was waiting for');
-      expect(error.stack).toContain('fixture-library.test.ts');
-    }
-  });
-
-  it('is called by `await using`', async () => {
-    const cluster = await start();
-    await cluster[Symbol.asyncDispose]();
-    expect(await clusters()).not.toContain(cluster.name);
   });
 });
 
@@ -300,7 +290,8 @@ describe('several clusters', () => {
     expect((await errorOf(one.reset(await other.snapshot()))).code).toBe('FOREIGN_SNAPSHOT');
     await Promise.all(eight.slice(1).map((cluster) => cluster.stop()));
     expect((await one.status()).state).toBe('running');
-    await one.stop();
+    // As by `await using`.
+    await one[Symbol.asyncDispose]();
     expect(await clusters()).toEqual([]);
   });
 });

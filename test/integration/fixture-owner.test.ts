@@ -1,12 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { bin, createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { readStat } from '../../src/support/process.ts';
+import { createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
+import { jsonInProcess } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -21,13 +22,13 @@ setInterval(() => {}, 1e6);
 
 let place: Workplace;
 let running: ChildProcess[] = [];
-beforeEach(async () => {
+beforeAll(async () => {
   place = await createWorkplace();
 });
-afterEach(async () => {
+afterAll(() => place.close());
+afterEach(() => {
   for (const child of running) if (child.exitCode === null && child.signalCode === null) child.kill('SIGKILL');
   running = [];
-  await place.close();
 });
 
 function startRunner(program = runner): { child: ChildProcess; line: Promise<string> } {
@@ -55,13 +56,14 @@ async function kill(child: ChildProcess): Promise<void> {
   if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
 }
 
+const inProcess = <T = void>(...args: string[]) => jsonInProcess<T>(args, place.folder, place.environment);
 const clusters = async () => (await readdir(join(place.stateHome, 'devcluster')).catch(() => [])).sort();
-/** Until no process and no file of any cluster is left. */
+/** Until no file and no process of any cluster is left, and no reaper. */
 const untilNothingIsLeft = () =>
   vi.waitFor(
     async () => {
-      expect(processesNaming(`${place.stateHome}/devcluster/`)).toEqual([]);
       expect(await clusters()).toEqual([]);
+      expect(place.leftovers()).toEqual([]);
     },
     { timeout: 60_000, interval: 100 },
   );
@@ -78,43 +80,37 @@ const reapers = () =>
   });
 
 describe('a test runner that is killed', () => {
-  it('leaves nothing behind: no process, no task, no file, no reaper', async () => {
-    const { child, line } = startRunner();
-    expect(JSON.parse(await line)).toHaveLength(2);
-    expect(processesNaming(`${place.stateHome}/devcluster/`).length).toBeGreaterThanOrEqual(4);
-    expect(reapers()).toHaveLength(1);
-    await kill(child);
-    await untilNothingIsLeft();
-    await vi.waitFor(() => expect(reapers()).toEqual([]), { timeout: 20_000, interval: 50 });
-  });
-
   it.each([
     ['takes its first lock', (names: string[]) => names.length > 0],
     ['starts its cluster', (names: string[]) => names.some((name) => name !== '.locks')],
-  ])('while it %s leaves nothing behind either', async (_what, hasBegun) => {
+  ])('while it %s leaves nothing behind', async (_what, hasBegun) => {
     const { child } = startRunner();
     await vi.waitFor(async () => expect(hasBegun(await clusters())).toBe(true), { timeout: 20_000, interval: 2 });
     await kill(child);
     await untilNothingIsLeft();
   });
 
-  it('together with its reaper leaves a cluster that `prune --test` removes, unlike those of running test runners', async () => {
+  it('leaves no process, task, file or reaper; if its reaper is killed too, `prune --test` removes only its clusters', async () => {
     const [lost, living] = [startRunner(), startRunner()];
     const [gone, kept] = [JSON.parse(await lost.line), JSON.parse(await living.line)];
-    // The one whose parent is the lost runner.
-    const [reaper] = reapers().filter((pid) => parentOf(pid) === lost.child.pid);
+    expect([gone.length, kept.length]).toEqual([2, 2]);
+    expect(processesNaming(`${place.stateHome}/devcluster/`).length).toBeGreaterThanOrEqual(8);
+    const reapersOf = ({ pid }: ChildProcess) => reapers().filter((each) => readStat(each)?.parent === pid);
+    expect(reapersOf(living.child)).toHaveLength(1);
+    const [reaper] = reapersOf(lost.child);
     process.kill(reaper!, 'SIGKILL');
     await kill(lost.child);
     const pruned = await place.json<{ removed: string[] }>('prune', '--test');
     expect(pruned.removed).toEqual([...gone].sort());
     expect(await clusters()).toEqual([...kept].sort());
-    expect(await place.json('prune', '--test')).toEqual({ removed: [], failed: [] });
+    expect(await inProcess('prune', '--test')).toEqual({ removed: [], failed: [] });
     await kill(living.child);
     await untilNothingIsLeft();
   });
 
   it("doesn't take over or remove an existing cluster", async () => {
-    await place.run('up', '--no-samples', '--nodes', '1');
+    await place.json('up', '--no-samples', '--nodes', '1');
+    onTestFinished(() => inProcess('down'));
     const program = `
       import { startCluster } from 'devcluster';
       const error = await startCluster({ name: '${place.cluster}', nodes: 1 }).catch((error) => error);
@@ -123,34 +119,27 @@ describe('a test runner that is killed', () => {
     const { child, line } = startRunner(program);
     expect(await line).toBe('CLUSTER_EXISTS\n');
     if (child.exitCode === null) await once(child, 'exit');
-    expect(await place.json('list')).toMatchObject([{ name: place.cluster, state: 'running' }]);
+    expect(await place.query('list')).toMatchObject([{ name: place.cluster, state: 'running' }]);
   });
 });
 
-function parentOf(pid: number): number {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
-}
-
 describe('devcluster run', () => {
-  it('provides a cluster for the command, and returns its exit code', async () => {
+  it('provides a cluster for the command, returns its exit code, and saves logs until the next time if it fails', async () => {
     const script = 'curl -fsS "$MARATHON_URL/v2/info" >/dev/null && echo "$DEVCLUSTER_NAME $ZK_HOSTS"; exit 7';
     const result = await place.run('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     expect(result).toMatchObject({ code: 7, stdout: expect.stringMatching(/^run-\w+ 127\.[\d.]+:\d+\n$/), stderr: '' });
     await untilNothingIsLeft();
-    const absent = await place.run('run', '--nodes', '1', '--json', '--', 'no-such-program');
-    expect([absent.code, JSON.parse(absent.stdout).error.code]).toEqual([3, 'COMMAND_NOT_STARTED']);
-    expect(JSON.parse(absent.stdout).error.message).toBe("There is no program 'no-such-program' on the PATH");
-    await untilNothingIsLeft();
-  });
-
-  it('saves the state and logs of the cluster if the command fails, and removes those of the last time', async () => {
     const reports = join(place.folder, 'test-results', 'devcluster', 'devcluster-run');
-    const failed = await place.run('run', '--nodes', '1', '--', 'sh', '-c', 'exit 7');
-    expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining("when 'sh' failed")]);
     expect(await readdir(join(reports, 'sh'))).toContain('node-1.log');
     expect((await place.run('run', '--nodes', '1', '--', 'true')).code).toBe(0);
     expect(existsSync(reports)).toBe(false);
+    await untilNothingIsLeft();
+  });
+
+  it("names a program that doesn't exist", async () => {
+    const absent = await place.run('run', '--nodes', '1', '--json', '--', 'no-such-program');
+    expect([absent.code, JSON.parse(absent.stdout).error.code]).toEqual([3, 'COMMAND_NOT_STARTED']);
+    expect(JSON.parse(absent.stdout).error.message).toBe("There is no program 'no-such-program' on the PATH");
     await untilNothingIsLeft();
   });
 
@@ -182,48 +171,17 @@ describe('devcluster run', () => {
   });
 
   it('lets test files of node:test share its cluster, each with its own namespace', async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'example-node-test-'));
-    try {
-      await cp(join(packageFolder, 'examples', 'node-test'), folder, { recursive: true });
-      await linkPackage(folder);
-      const test = join(folder, 'test', 'deploy.test.js');
-      await cp(test, join(folder, 'test', 'same.test.js'));
-      const child = spawn(
-        process.execPath,
-        [
-          bin,
-          'run',
-          '--nodes',
-          '1',
-          '--quiet',
-          '--',
-          process.execPath,
-          '--test',
-          test,
-          join(folder, 'test/same.test.js'),
-        ],
-        { cwd: folder, env: { ...process.env, XDG_STATE_HOME: place.stateHome }, stdio: ['ignore', 'pipe', 'pipe'] },
-      );
-      running.push(child);
-      let output = '';
-      child.stdout.on('data', (chunk) => (output += chunk));
-      child.stderr.on('data', (chunk) => (output += chunk));
-      const [code] = await once(child, 'close');
-      expect(output).toMatch(/pass 4\n/);
-      expect(code, output).toBe(0);
-      await untilNothingIsLeft();
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    await cp(join(packageFolder, 'examples', 'node-test'), place.folder, { recursive: true });
+    await mkdir(join(place.folder, 'node_modules'));
+    await symlink(packageFolder, join(place.folder, 'node_modules', 'devcluster'));
+    await cp(join(place.folder, 'test/deploy.test.js'), join(place.folder, 'test/same.test.js'));
+    const tests = [process.execPath, '--test', 'test/deploy.test.js', 'test/same.test.js'];
+    const { code, stdout, stderr } = await place.run('run', '--nodes', '1', '--quiet', '--', ...tests);
+    expect(stdout).toMatch(/pass 4\n/);
+    expect(code, stdout + stderr).toBe(0);
+    await untilNothingIsLeft();
   });
 });
-
-/** As if it was installed. */
-async function linkPackage(folder: string): Promise<void> {
-  const target = join(folder, 'node_modules', 'devcluster');
-  for (const part of ['bin', 'dist', 'templates', 'package.json'])
-    await cp(join(packageFolder, part), join(target, part), { recursive: true });
-}
 
 it('a user without a home has the files of test clusters in the folder for temporary ones', async () => {
   const plain = await createWorkplace(process.getuid?.() === 0 ? { uid: 54_321 } : {});

@@ -48,7 +48,10 @@ async function startJob([program = '', ...args]: readonly string[], files: Recor
   const clusters = async () =>
     (await readdir(join(stateHome, 'devcluster')).catch(() => [])).filter((name) => !name.startsWith('.'));
   const untilNothingIsLeft = async () => {
-    await eventually(async () => expect([await clusters(), processesNaming(stateHome)]).toEqual([[], []]));
+    await eventually(async () => {
+      expect(await clusters()).toEqual([]);
+      expect(processesNaming(stateHome)).toEqual([]);
+    });
   };
   return { child, project, clusters, untilNothingIsLeft };
 }

@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import { jsonInProcess } from './in-process.ts';
 
 const root = join(import.meta.dirname, '../..');
 /** If npx doesn't find this devcluster, it must not download another. */
@@ -60,7 +61,7 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('eval')).toBe('');
 
   await place.json('up');
-  expect(await place.json('apps')).toContainEqual(expect.objectContaining({ id: '/my-app' }));
+  expect(await place.query('apps')).toContainEqual(expect.objectContaining({ id: '/my-app' }));
   expect(follow(block('openAndDown'))('open')).toContain('http://');
   expect(place.leftovers()).toEqual([]);
 });
@@ -69,13 +70,11 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   let place: Workplace;
   let shell: ReturnType<typeof shellIn>;
   const save = (name: string, text: string) => writeFile(join(place.folder, name), text);
-  const deploy = async (definition: string) => {
-    await save('app.json', definition);
-    return place.run('deploy', 'app.json');
-  };
+  /** For commands that only prepare or clean up. */
+  const inProcess = (...args: string[]) => jsonInProcess(args, place.folder, place.environment);
   const deployed = async (definition: string) => {
-    const { code, stderr } = await deploy(definition);
-    expect(code, stderr).toBe(0);
+    await save('app.json', definition);
+    await inProcess('deploy', join(place.folder, 'app.json'));
   };
   const logsOf = async (id: string) => (await place.run('logs', id)).stdout;
 
@@ -98,6 +97,7 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   it("README's definition runs one's own server.js", async () => {
     await deployed(edited(block('firstApp'), block('ownServer')));
     expect(await logsOf('/my-app')).toContain('my own server');
+    await inProcess('remove', '/my-app');
   });
 
   it("README's script starts and removes a cluster", async () => {
@@ -124,19 +124,20 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
 
   it('a deployment fails with the reason when its app crashes', async () => {
     const cmd = 'echo DATABASE_URL is not set >&2; exit 3';
-    const { code, stderr } = await deploy(JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
+    await save('app.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
+    const { code, stderr } = await place.run('deploy', 'app.json');
     const [reason = ''] = block('crashReason').replace('/my-app', '/crash').split(';');
     expect([code, stderr]).toEqual([7, expect.stringMatching(reason.replace(/\d+ starts/, '\\d+ starts'))]);
-    await place.json('remove', '/crash');
+    await inProcess('remove', '/crash');
   });
 
   it('removed data comes back from the trash', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
     await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
     await place.run('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-    await place.json('remove', '/shop/db', '--yes');
-    await expect.poll(async () => (await place.run('trash')).stdout, { timeout: 30_000 }).toContain('/shop/db');
-    shell.follow(block('trash'));
+    await inProcess('remove', '/shop/db', '--yes');
+    await expect.poll(async () => JSON.stringify(await place.query('trash', 'list'))).toContain('/shop/db');
+    expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
     expect((await place.run('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
   });
 
