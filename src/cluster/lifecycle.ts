@@ -37,7 +37,7 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'start', options, async (found) => {
     const cluster = await repair(context, found);
-    const statuses = await cluster.runtime.inspect(cluster.record.plan);
+    const statuses = await inspectToStart(cluster, options);
     const wider = await withFirstRelease(context, cluster, statuses, options);
     await startParts(context, cluster, wider, wider === options ? statuses : undefined);
     return inPhase(cluster.record, 'up', options);
@@ -47,7 +47,7 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return change(context, name, 'restart', options, async (found) => {
     const cluster = await repair(context, found);
-    const statuses = await cluster.runtime.inspect(cluster.record.plan);
+    const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const wider = await withFirstRelease(context, cluster, statuses, options);
     await healNodes(cluster, statuses, wider);
     try {
@@ -146,6 +146,12 @@ async function stopParts(
   });
 }
 
+/** Stopped services only matter on nodes that are started as a whole. */
+function inspectToStart({ record: { plan }, runtime }: OpenCluster, { part }: LifecycleOptions): Promise<UnitStatus[]> {
+  const servicesOn = findParts(plan, part).flatMap(({ node, component }) => (component ? [] : node));
+  return runtime.inspect(plan, { servicesOn });
+}
+
 /** @param known the units' present state; asking for it takes seconds if a node hangs */
 async function startParts(
   context: ClusterContext,
@@ -156,7 +162,7 @@ async function startParts(
   const { plan, config } = record;
   const parts = findParts(plan, options.part);
   const components = parts.flatMap(({ component }) => component ?? []);
-  const statuses = known ?? (await runtime.inspect(plan));
+  const statuses = known ?? (await inspectToStart({ record, runtime }, options));
   for (const { node, component } of parts) {
     const paused = statuses.find((status) => status.node === node.name && status.state === 'paused');
     if (paused && component) throw pausedError(node);

@@ -224,9 +224,9 @@ async function observe(
   runtime: Runtime,
   ask: (service: ServicePlan, node: NodePlan) => Promise<Health>,
 ) {
-  const inspect = async (brief: boolean) =>
-    new Map((await runtime.inspect(plan, { brief })).map((unit) => [unit.id, unit]));
-  let units = await inspect(true);
+  const inspect = async (servicesOn: readonly NodePlan[]) =>
+    new Map((await runtime.inspect(plan, { servicesOn })).map((unit) => [unit.id, unit]));
+  let units = await inspect([]);
   const answers = await Promise.all(
     plan.nodes.map(async (node) => ({
       node,
@@ -245,8 +245,8 @@ async function observe(
   // Services that answer are running; for the others, the nodes are asked why they aren't.
   const isSilent = ({ state, health }: (typeof answers)[number]['services'][number]) =>
     state.state === 'running' && !health.ready;
-  const silent = answers.some(({ services }) => services.some(isSilent));
-  if (silent) units = await inspect(false);
+  const silent = answers.flatMap(({ node, services }) => (services.some(isSilent) ? node : []));
+  if (silent.length > 0) units = await inspect(silent);
   const observed = answers.map(({ node, services }) => ({
     node,
     services: services.map((each) => {
@@ -302,7 +302,7 @@ function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitSt
 /** Asks a cluster's runtime for its {@link lostNodes}; none if it can't be asked. */
 export function askLostNodes({ plan, runtime }: { plan: ClusterPlan; runtime: Runtime }) {
   return (thorough: boolean): Promise<LostNodes> =>
-    runtime.inspect(plan, { brief: !thorough }).then(
+    runtime.inspect(plan, { servicesOn: thorough ? plan.nodes : [] }).then(
       (units) => lostNodes(plan, units),
       () => new Set(),
     );

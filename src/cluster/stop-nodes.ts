@@ -17,9 +17,8 @@ export async function stopNodes(runtime: Runtime, plan: ClusterPlan, nodes: read
  * the next start before anybody else could be elected.
  */
 async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readonly NodePlan[]): Promise<void> {
-  const running = new Set(
-    (await runtime.inspect(plan)).filter((status) => status.state === 'running').map((status) => status.node),
-  );
+  const units = await runtime.inspect(plan, { servicesOn: [] });
+  const running = new Set(units.filter(({ state }) => state === 'running').map(({ node }) => node));
   await Promise.allSettled(
     nodes
       .filter((node) => node.control && running.has(node.name))

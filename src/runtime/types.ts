@@ -40,8 +40,8 @@ export interface UnitFailure extends Partial<Crash> {
 }
 
 export interface InspectOptions {
-  /** Allows omitting `stoppedServices` if asking for them takes long. */
-  brief?: boolean;
+  /** The nodes whose `stoppedServices` are needed; default: all. A runtime for which asking takes long omits the rest. */
+  servicesOn?: readonly Pick<NodePlan, 'name'>[];
 }
 
 /** The state of what opens the cluster's ports on this machine. */

@@ -55,7 +55,9 @@ export async function startAndWait(
     // containers start one after the other. Real programs in containers report nothing.
     eventsOnlyMs: runtime.kind === 'process' ? 500 : plan.engine === 'embedded' ? 5_000 : 0,
   });
-  runtime.watch(plan, readiness.event, stopWaiting.signal);
+  // Watching a node that runs already costs Docker much, and only events of the awaited ones are used.
+  const awaited = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
+  runtime.watch({ ...plan, nodes: awaited }, readiness.event, stopWaiting.signal);
   const starting = settleAll([start(runtime), Promise.resolve(runtime.openPorts?.(plan))]).then(() => {});
   readiness.starting(starting);
   try {
@@ -75,9 +77,8 @@ async function toError(options: WaitOptions, failure: ReadinessFailure): Promise
   const where = component ? `${failure.node}/${component}` : failure.node;
   // If the engine is gone nothing runs, and no service is at fault.
   const askUntil = (options.deadline ?? Number.POSITIVE_INFINITY) + inspectMs;
-  const lost = await byDeadline(runtime.inspect(plan), askUntil, () => new Error('no answer')).catch(
-    (error: unknown) => error,
-  );
+  const asking = runtime.inspect(plan, { servicesOn: [] });
+  const lost = await byDeadline(asking, askUntil, () => new Error('no answer')).catch((error: unknown) => error);
   if (lost instanceof DevclusterError && lost.code === 'NO_DOCKER') return lost;
   const node = plan.nodes.find(({ name }) => name === failure.node)!;
   const everything = await lastLines(options, { node, component });

@@ -12,18 +12,18 @@ import { readStatus } from './status-file.ts';
 export async function inspectUnits(
   docker: Docker,
   plan: ClusterPlan,
-  { brief = false }: InspectOptions = {},
+  { servicesOn = plan.nodes }: InspectOptions = {},
 ): Promise<UnitStatus[]> {
   const containers = new Map((await containersOf(docker, plan.name)).map((each) => [each.name, each]));
   const inspections = inspectOnce(docker);
-  const stopped: typeof stoppedServices = brief ? async () => [] : stoppedServices;
   return Promise.all(
     plan.nodes.flatMap((node) =>
       node.units.map(async (unit) => {
         const container = containers.get(containerName(plan, unit));
         const status = await inspectUnit(plan, node, unit, containers, inspections);
-        if (!container || status.state !== 'running') return status;
-        return { ...status, stoppedServices: await stopped(docker, container, unit) };
+        if (!container || status.state !== 'running' || !servicesOn.some(({ name }) => name === node.name))
+          return status;
+        return { ...status, stoppedServices: await stoppedServices(docker, container, unit) };
       }),
     ),
   );
