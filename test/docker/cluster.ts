@@ -1,6 +1,12 @@
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { labels } from '../../src/components/docker-names.ts';
 import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
+import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
+import { ensureEmbeddedImage } from '../../src/runtime/docker/images/embedded-image.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
 import { httpCall } from '../../src/support/http-client.ts';
+import { silentProgress } from '../../src/support/progress.ts';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
 import { socketPath, testEngine } from './test-engine.ts';
 
@@ -42,6 +48,17 @@ async function logsOfNodes(cluster: string): Promise<string> {
   return (await Promise.all(logs)).join('\n');
 }
 
+/**
+ * The image of the nodes in the usual engine. The lock for building it is in a user's state folder, so without one that
+ * all tests share, the first files would each build it at the same time.
+ */
+export async function nodeImage({ environment }: Workplace): Promise<string> {
+  const engine = openEngine(process.env);
+  const locksDir = join(tmpdir(), `devcluster-test-image-${process.getuid?.()}`, 'locks');
+  const options = { paths: { ...statePaths(environment), locksDir }, progress: silentProgress };
+  return engine.with(async (docker) => ensureEmbeddedImage(docker, await engine.facts(), options));
+}
+
 /** The environment of a user whose clusters run in Docker. */
 export async function createDockerWorkplace(
   env: Record<string, string> = {},
@@ -53,6 +70,7 @@ export async function createDockerWorkplace(
     // Tests with an engine of their own may run without the usual one.
     logs: (cluster) => logsOfNodes(cluster).catch(() => ''),
   });
+  if (prefix.length === 0) await nodeImage(place);
   const path = (name: string) => `/containers/devcluster-${place.cluster}-${name}`;
   return {
     ...place,

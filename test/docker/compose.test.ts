@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,14 +9,9 @@ import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
 
-const program = ['/usr/bin/docker-compose', 'docker-compose'].find((path) => {
-  try {
-    execFileSync(path, ['version'], { stdio: 'ignore' });
-    return true;
-  } catch {
-    return false;
-  }
-});
+const program = ['/usr/bin/docker-compose', 'docker-compose'].find(
+  (path) => spawnSync('sh', ['-c', 'command -v "$0"', path]).status === 0,
+);
 const reason = program === undefined ? 'there is no docker-compose' : 'no Docker engine answers';
 const none = skipped((await engineAnswers()) && program !== undefined, 'clusters by docker-compose', reason);
 
@@ -44,7 +39,7 @@ describe.skipIf(none)('generate compose', () => {
     place = await createDockerWorkplace();
   });
   afterAll(async () => {
-    await compose('down', '-v').catch(() => {});
+    if ((await place?.remains())?.length) await compose('down', '-v').catch(() => {});
     await place?.close();
   });
 
@@ -61,7 +56,7 @@ describe.skipIf(none)('generate compose', () => {
         .json()
         .catch(() => undefined);
     await expect
-      .poll(() => ask().catch(() => undefined), { timeout: 60_000 })
+      .poll(() => ask().catch(() => undefined), { timeout: 60_000, interval: 200 })
       .toMatchObject({ frameworkId: expect.any(String), leader: expect.any(String) });
     if (!notRoot) {
       const inside = file.services['node-1']?.networks?.cluster.ipv4_address;

@@ -13,7 +13,7 @@ import {
   startFakeMaster,
   type TestAgent,
 } from '../conformance/mesos-agent/harness.ts';
-import { eventually } from '../support/eventually.ts';
+import { eventually, until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { containerOf, engineAnswers, freePort, socketPath, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -75,7 +75,8 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
           ...(volumes ? { volumes } : {}),
           ...(network_infos ? { network_infos } : {}),
           ...(hostname === undefined ? {} : { hostname }),
-          docker: { image: tinyImage, network: 'NONE', ...docker },
+          // Any other network costs Docker more than the rest of a container.
+          docker: { image: tinyImage, network: 'HOST', ...docker },
         },
         ...more,
       }),
@@ -104,7 +105,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
   const atHost = [{ ip_addresses: [{ protocol: 'IPv4', ip_address: '127.0.0.1' }] }];
 
   test('reports a failed task like the real one', async () => {
-    launch('fails', 'echo out; echo err >&2; exit 4', { network: 'HOST' });
+    launch('fails', 'echo out; echo err >&2; exit 4');
     await master.update('fails', 'TASK_FAILED');
     expect(master.statusesOf('fails').map(shape)).toEqual([
       { state: 'TASK_STARTING', source: 'SOURCE_EXECUTOR', infos: atHost },
@@ -204,6 +205,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
       'limits',
       'id -u; exec sleep 1000',
       {
+        network: 'NONE',
         hostname: 'called',
         parameters: [
           { key: 'ulimit', value: 'nofile=100:200' },
@@ -263,7 +265,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
   });
 
   test('gives a killed task its grace period, but no more', async () => {
-    launch('polite', 'trap "echo bye; exit 3" TERM; echo ready; while :; do sleep 0.05; done');
+    launch('polite', 'trap "echo bye; exit 3" TERM; echo ready; while :; do sleep 0.05; done', { network: 'NONE' });
     await eventually(async () => expect(await output('polite')).toBe('ready\n'));
     kill('polite', 60_000);
     expect(shape(await master.update('polite', 'TASK_KILLED'))).toEqual({
@@ -389,7 +391,7 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     await eventually(() => expect(second.shown).toContain('$ '));
     expect(await shells()).toBe(1);
     second.socket.close();
-    await eventually(async () => expect(await shells()).toBe(0));
+    await until(shells, (count) => count === 0);
   });
 
   test('runs images in Mesos containers like the real one', async () => {

@@ -33,7 +33,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   });
 
   afterAll(async () => {
-    await place?.run('down');
+    await place?.close();
     if (place)
       for (const tag of execFileSync('docker', ['images', '--format', '{{.Repository}}:{{.Tag}}', image()], {
         encoding: 'utf8',
@@ -41,9 +41,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
         .split('\n')
         .filter(Boolean))
         spawnSync('docker', ['rmi', '--force', tag]);
-    const left = await place?.remains();
-    await place?.close();
-    expect(left ?? []).toEqual([]);
+    expect((await place?.remains()) ?? []).toEqual([]);
   });
 
   it('says that an inventory runs tasks on this machine, unless it connects to the nodes', async () => {
@@ -84,10 +82,10 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     const commit = git('rev-parse', 'HEAD');
     expect(stderr).toContain(`image ${image()}:${commit} built`);
-    expect(await place.json('history', '/shop/web')).toMatchObject([{ commit, image: `${image()}:${commit}` }]);
+    expect(await place.query('history', '/shop/web')).toMatchObject([{ commit, image: `${image()}:${commit}` }]);
     const inside = await place.run('exec', 'app:/shop/web', '--', 'sh', '-c', `echo \${#DB}; cat /word /keys/db`);
     expect(inside.stdout).toBe(`${planted.length}\nfirst\n${planted}`);
-    const { endpoints } = await place.json<StatusDocument>('status');
+    const { endpoints } = await place.query<StatusDocument>('status');
     for (const path of ['/v2/apps', '/v2/tasks'])
       expect(await (await fetch(endpoints!.marathon + path)).text()).not.toContain(planted);
   });
@@ -102,7 +100,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
 
   it('restarts nothing when what runs is committed, but builds an image with that name', async () => {
     const tasks = async () =>
-      (await place.json<{ tasks: { id: string }[] }[]>('apps', '--tasks')).flatMap((app) =>
+      (await place.query<{ tasks: { id: string }[] }[]>('apps', '--tasks')).flatMap((app) =>
         app.tasks.map(({ id }) => id),
       );
     const before = await tasks();
@@ -121,7 +119,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   });
 
   it('shows the last lines of a Dockerfile that fails, and deploys nothing', async () => {
-    const versions = async () => (await place.json<{ version: string }[]>('apps')).map(({ version }) => version);
+    const versions = async () => (await place.query<{ version: string }[]>('apps')).map(({ version }) => version);
     const before = await versions();
     await write('Dockerfile', `FROM ${tinyImage}\nCOPY no-such-file /x\n`);
     const { code, stderr } = await deploy();

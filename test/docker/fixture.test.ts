@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Cluster, startCluster } from '../../src/fixture/index.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkplace, type DockerWorkplace, nodeImage } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
 const run = promisify(execFile);
@@ -80,9 +80,7 @@ describe.skipIf(noClient)('the image for teams without Node.js', () => {
     for (const part of ['bin', 'dist', 'templates', 'package.json', 'LICENSE'])
       await cp(join(packageFolder, part), join(context, part), { recursive: true });
     // No registry is needed for the test: the runtime's own image has Node.js too.
-    expect((await place.run('up', '--no-samples')).code).toBe(0);
-    const base = (await place.inspect('node-1')).Config.Image;
-    expect((await place.run('down')).code).toBe(0);
+    const base = await nodeImage(place);
     const build = ['build', '-q', '-f', join(context, 'templates/ci/Dockerfile'), '--build-arg', `BASE=${base}`];
     await run('docker', [...build, '-t', name, context]);
     await run('docker', ['network', 'create', name]);

@@ -45,7 +45,7 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
     };
     await writeFile(file, JSON.stringify(web));
     await place.json('deploy', file);
-    const [app] = await place.json<{ tasks: { ports: number[] }[] }[]>('apps');
+    const [app] = await place.query<{ tasks: { ports: number[] }[] }[]>('apps');
     const reply = await httpCall(`http://127.0.0.1:${app!.tasks[0]!.ports[0]}/`, { timeoutMs: 10_000 });
     expect(reply.body.toString()).toBe('served');
     expect((await place.run('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');

@@ -1,13 +1,14 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { httpCall } from '../../src/support/http-client.ts';
 import { sleep } from '../../src/support/retry.ts';
+import { until } from '../support/eventually.ts';
 
-/** An engine of a test's own, which it may restart: with its own folders, and in a network of its own. */
+/** An engine of a test's own, which it may restart: with its own folders, and in a network and on a disk of its own. */
 export interface OwnEngine {
   socketPath: string;
   /** The prefix for commands that should run in the engine's network. */
@@ -15,15 +16,17 @@ export interface OwnEngine {
   /** Ends the engine as the system does when it is upgraded. */
   stop(): Promise<void>;
   /** Starts it unless it runs. */
-  start(...flags: string[]): Promise<void>;
+  start(): Promise<void>;
+  /** From now on, containers keep running when the engine ends. */
+  enableLiveRestore(): Promise<void>;
   /** Ends the engine as a crash does: containers are left alone. */
   kill(): Promise<void>;
   /** The engine takes requests and answers none, until `thaw`. */
   freeze(): void;
   thaw(): void;
-  /** Leaves so much room in the engine's folder, if that is a file system of its own. */
+  /** Leaves so much room on the engine's disk. */
   fillDisk(leaveMegabytes: number): Promise<void>;
-  emptyDisk(): Promise<void>;
+  emptyDisk(): void;
   /** Makes a server of this machine reachable in the engine's network. @returns where */
   forward(host: string): Promise<string>;
   close(): Promise<void>;
@@ -45,13 +48,16 @@ export function whyNoOwnEngine(): string | undefined {
   return undefined;
 }
 
-/** @param options.diskMegabytes creates a separate file system of that size for its folder */
-export async function startOwnEngine(options: { diskMegabytes?: number } = {}): Promise<OwnEngine> {
+const diskBytes = 1e9;
+
+export async function startOwnEngine(): Promise<OwnEngine> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-engine-'));
   const data = join(folder, 'data');
   await mkdir(data);
-  if (options.diskMegabytes !== undefined)
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${options.diskMegabytes}m`, 'tmpfs', data]);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskBytes}`, 'tmpfs', data]);
+  const resize = (bytes: number) => void execFileSync('mount', ['-o', `remount,size=${bytes}`, data]);
+  const config = join(folder, 'daemon.json');
+  await writeFile(config, '{}');
   const closing: (() => unknown)[] = [];
   // It keeps the network while there is no engine.
   const keeper = spawn('unshare', ['--net', 'sh', '-c', 'ip link set lo up && echo up && exec sleep infinity'], {
@@ -94,11 +100,16 @@ export async function startOwnEngine(options: { diskMegabytes?: number } = {}): 
     freeze: () => void daemon?.kill('SIGSTOP'),
     thaw: () => void daemon?.kill('SIGCONT'),
     async fillDisk(leaveMegabytes) {
-      const { bavail, bsize } = await statfs(data);
-      const take = bavail * bsize - leaveMegabytes * 1e6;
-      if (take > 0) execFileSync('fallocate', ['--length', String(Math.floor(take)), join(data, 'filler')]);
+      const { blocks, bfree, bsize } = await statfs(data);
+      resize((blocks - bfree) * bsize + leaveMegabytes * 1e6);
     },
-    emptyDisk: () => rm(join(data, 'filler'), { force: true }),
+    emptyDisk: () => resize(diskBytes),
+    async enableLiveRestore() {
+      await writeFile(config, '{"live-restore":true}');
+      daemon?.kill('SIGHUP');
+      const info = () => httpCall('http://docker/info', { socketPath });
+      await until(info, ({ body }) => JSON.parse(body.toString()).LiveRestoreEnabled);
+    },
     async forward(host) {
       const [address = '', port = ''] = host.split(':');
       const path = join(folder, `forward-${port}.sock`);
@@ -116,12 +127,12 @@ export async function startOwnEngine(options: { diskMegabytes?: number } = {}): 
       const [line] = await once(far.stdout, 'data');
       return `127.0.0.1:${String(line).trim()}`;
     },
-    async start(...flags) {
+    async start() {
       if (daemon) return;
       const log = join(folder, 'log');
       const options = [
         ...['--data-root', data, '--exec-root', join(folder, 'exec')],
-        ...['--pidfile', join(folder, 'pid'), '--host', `unix://${socketPath}`, ...flags],
+        ...['--pidfile', join(folder, 'pid'), '--host', `unix://${socketPath}`, '--config-file', config],
       ];
       const own = spawn('sh', ['-c', `exec "$@" >>"$0" 2>&1`, log, ...prefix, 'dockerd', ...options], {
         stdio: 'ignore',

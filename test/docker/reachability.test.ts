@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { httpCall } from '../../src/support/http-client.ts';
 import { retry } from '../../src/support/retry.ts';
-import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
 import { skipped } from '../support/skipped.ts';
-import type { Inspected } from './cluster.ts';
+import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { containerOf, engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
@@ -30,7 +29,7 @@ interface Answer {
  * the task's own protocol, since a forwarder takes connections before anybody listens.
  */
 describe.skipIf(none)('in a cluster in Docker', () => {
-  let place: Workplace;
+  let place: DockerWorkplace;
   let image: string;
   /** The address of node-1, which has the tasks. */
   let agent: string;
@@ -128,16 +127,16 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   beforeAll(async () => {
-    place = await createWorkplace();
+    place = await createDockerWorkplace({ DEVCLUSTER_RUNTIME: 'process' });
     await makeTinyImage(testEngine);
     await place.json('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples');
-    const node = await testEngine.call<Inspected>('GET', `/containers/${nodeContainer(1)}/json`);
-    image = node.json.Config.Image;
-    agent = node.json.NetworkSettings.Networks[`devcluster-${place.cluster}`]!.IPAddress;
+    const node = await place.inspect('node-1');
+    image = node.Config.Image;
+    agent = node.NetworkSettings.Networks[`devcluster-${place.cluster}`]!.IPAddress;
     const file = join(place.folder, 'reach.json');
     await writeFile(file, JSON.stringify(definitions()));
     await place.json('deploy', file);
-    for (const app of await place.json<App[]>('apps')) apps.set(app.id.replace('/reach/', ''), app);
+    for (const app of await place.query<App[]>('apps')) apps.set(app.id.replace('/reach/', ''), app);
     const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
     const services = [...withAgentService.map(agentService), ...rows.map(ownService)];
     const hosts = rows.map((row) => `${taskOf(row).host}:${taskOf(row).port}`);
@@ -148,7 +147,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       return all;
     };
     const places = [client, nodeContainer(2)];
-    answers = await Promise.all(places.map((from) => retry(() => found(from), { delayMs: 200, timeoutMs: 60_000 })));
+    answers = await Promise.all(places.map((from) => retry(() => found(from), { delayMs: 500, timeoutMs: 60_000 })));
     // What is at the tasks' own addresses.
     const own = rows.flatMap((row) => `${answers[0]?.[ownService(row)]?.address}:8080`);
     ownPorts = await askFrom(client, [], own);

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { httpCall } from '../../src/support/http-client.ts';
 import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
 import { skipped } from '../support/skipped.ts';
+import { nodeImage } from './cluster.ts';
 import { buildTestImages } from './images/build.ts';
 import { hasZooKeeper, testImages } from './images/definitions.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
@@ -29,7 +30,7 @@ interface Inspected {
 }
 
 const wrapper = ['/etc/devcluster/docker', '-H', 'unix:///var/run/docker.sock'];
-const soon = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 100 });
+const soon = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 250 });
 
 /**
  * Agents whose image has no docker command get one. Their containers run exactly what Mesos' docker executor would run:
@@ -80,6 +81,7 @@ describe.skipIf(none)('real agents on one engine', () => {
   beforeAll(async () => {
     await buildTestImages(docker, [testImages.mesosBare, testImages.dockerCli]);
     place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    await nodeImage(place);
     const real = (image: string) => ({ engine: 'mesos', image });
     const components = { 'mesos-master': real(testImages.mesosBare), 'mesos-agent': real(testImages.mesosBare) };
     await writeFile(
@@ -111,7 +113,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     expect(mount).toMatchObject({ Type: 'volume', RW: false });
     const volume = await docker.getVolume(mount?.Name ?? '').inspect();
     expect(volume.Labels).toMatchObject({ 'devcluster.cluster': place.cluster });
-    const { images } = await place.json<{ images: { component: string; reference: string }[] }>('images', 'list');
+    const { images } = await place.query<{ images: { component: string; reference: string }[] }>('images', 'list');
     expect(images.at(-1)).toMatchObject({ component: 'docker-cli', reference: testImages.dockerCli, here: true });
   });
 

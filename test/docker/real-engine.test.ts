@@ -8,8 +8,9 @@ import { type Component, components, componentTable } from '../../src/protocols/
 import { httpCall } from '../../src/support/http-client.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
 import { skipped } from '../support/skipped.ts';
-import { bundle } from './images/build.ts';
-import { hasZooKeeper, images, layers, testImages } from './images/definitions.ts';
+import { nodeImage } from './cluster.ts';
+import { layersOf } from './images/build.ts';
+import { hasZooKeeper, images, testImages } from './images/definitions.ts';
 import { hasRegistry, publish, type Registry, startRegistry } from './registry.ts';
 import { engineAnswers } from './test-engine.ts';
 
@@ -111,7 +112,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     docker.getContainer(`devcluster-${place.cluster}-${node}-${component}`);
   const servicesOf = (status: Status, component: Component) =>
     status.nodes.flatMap(({ services }) => services.filter((service) => service.component === component));
-  const app = (id: string) => slowly(async () => (await place.json<App[]>('apps')).find((each) => each.id === id));
+  const app = (id: string) => slowly(async () => (await place.query<App[]>('apps')).find((each) => each.id === id));
   const deploy = async (id: string) => {
     const definition = { id, cmd: 'echo begins; exec sleep 3600', instances: 3, cpus: 0.1, mem: 32 };
     await writeFile(
@@ -123,10 +124,12 @@ describe.skipIf(none)('a cluster of real programs', () => {
 
   beforeAll(async () => {
     place = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
+    await nodeImage(place);
     if (given) references = given;
     else {
       registry = await startRegistry();
-      await publish(registry, images, layers(await bundle()));
+      const used = images.filter(({ tag }) => tag !== testImages.dockerCli);
+      await publish(registry, used, await layersOf(used));
       const at = (name: string) => `${registry!.host}/${name}`;
       references = {
         zookeeper: at(testImages.zookeeper),
@@ -156,7 +159,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it('runs from the pulled images, which are pinned, and has leaders', async () => {
-    const status = await place.json<Status>('status');
+    const status = await place.query<Status>('status');
     const engine = components.every((each) => isReal(each) || componentTable[each].own) ? 'mesos' : 'mixed';
     expect(status).toMatchObject({ state: 'running', engine, mesos: { agents: 3 } });
     for (const component of components) {
@@ -174,7 +177,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     // An image that was built on this machine has no digest to be pinned by.
     const lock = await readFile(join(place.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
     const { images: pinned } = JSON.parse(lock);
-    const listed = await place.json<{ images: { reference: string; digest: string; pinned: string }[] }>(
+    const listed = await place.query<{ images: { reference: string; digest: string; pinned: string }[] }>(
       'images',
       'list',
     );
@@ -223,7 +226,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     await deploy('/patient');
     await place.json('stop', 'node-3/mesos-agent');
     const agents = async () => {
-      const status = await place.json<Status>('status');
+      const status = await place.query<Status>('status');
       return servicesOf(status, 'mesos-agent').map(({ ready }) => ready);
     };
     expect(await agents()).toEqual([true, true, false]);
@@ -234,7 +237,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it.skipIf(withoutMesos)('elects another leader when one ends, and restarts the program', async () => {
-    const before = await place.json<Status>('status');
+    const before = await place.query<Status>('status');
     const leader = before.nodes.find(({ services }) =>
       services.some((s) => s.component === 'mesos-master' && s.leader),
     );
@@ -244,7 +247,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     await kill.start({ Detach: true });
     await slowly(async () => {
       expect((await container(leader!.name, 'mesos-master').inspect()).State.StartedAt).not.toBe(startedAt);
-      const after = await place.json<Status>('status');
+      const after = await place.query<Status>('status');
       expect(after).toMatchObject({ state: 'running', mesos: { agents: 3 } });
       const masters = servicesOf(after, 'mesos-master');
       expect(masters.map(({ ready }) => ready)).toEqual([true, true, true]);
@@ -304,7 +307,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
-    const status = await place.json<Status>('status');
+    const status = await place.query<Status>('status');
     const node = status.nodes[0]!;
     const agent = container(node.name, 'mesos-agent');
     const { Config } = await agent.inspect();
@@ -359,12 +362,21 @@ describe.skipIf(none)('a cluster of real programs', () => {
     await deploy('/kept');
     await configure(upgrade);
     await place.json('up');
-    const status = await place.json<Status>('status');
+    const status = await place.query<Status>('status');
     for (const [component, image] of Object.entries(upgrade))
       expect(servicesOf(status, component as Component).map((service) => service.image)).toEqual(
         servicesOf(status, component as Component).map(() => image),
       );
     await slowly(async () => expect((await app('/kept'))?.tasksRunning).toBe(3));
+  });
+
+  it('leaves nothing behind', async () => {
+    await place.json('down');
+    const filters = { label: [`devcluster.cluster=${place.cluster}`] };
+    expect(await docker.listContainers({ all: true, filters })).toEqual([]);
+    expect(await docker.listNetworks({ filters })).toEqual([]);
+    expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
+    expect(existsSync(join(place.stateHome, 'devcluster', place.cluster))).toBe(false);
   });
 
   it.skipIf(withoutStandIns)('says what is missing if the image of agents has no docker command', async () => {
@@ -459,7 +471,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
         await run('kill -9 -1');
         await slowly(async () => {
           expect((await program.inspect()).State.StartedAt).not.toBe(State.StartedAt);
-          expect(await other.json<Status>('status')).toMatchObject({ state: 'running' });
+          expect(await other.query<Status>('status')).toMatchObject({ state: 'running' });
         });
       } finally {
         up?.child.kill('SIGINT');
@@ -488,15 +500,6 @@ describe.skipIf(none)('a cluster of real programs', () => {
     } finally {
       await other.close();
     }
-  });
-
-  it('leaves nothing behind', async () => {
-    await place.json('down');
-    const filters = { label: [`devcluster.cluster=${place.cluster}`] };
-    expect(await docker.listContainers({ all: true, filters })).toEqual([]);
-    expect(await docker.listNetworks({ filters })).toEqual([]);
-    expect((await docker.listVolumes({ filters })).Volumes ?? []).toEqual([]);
-    expect(existsSync(join(place.stateHome, 'devcluster', place.cluster))).toBe(false);
   });
 });
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
-import { observeInProcess, type Status } from '../integration/observe.ts';
+import { observe, type Status } from '../integration/observe.ts';
 import { realZooKeeperMissing } from '../support/real-zookeeper.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace, type Inspected } from './cluster.ts';
@@ -20,21 +20,19 @@ const zookeeper = `components: { zookeeper: { engine: mesos, image: '${testImage
 describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedded servers', () => {
   let place: DockerWorkplace;
   let made: StatusDocument;
-  let observed: ReturnType<typeof observeInProcess>;
+  let observed: ReturnType<typeof observe>;
 
   beforeAll(async () => {
     await buildTestImages(new Docker(), [testImages.zookeeper]);
     place = await createDockerWorkplace();
-    observed = observeInProcess(place);
+    observed = observe(place);
     await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
     made = await place.json<StatusDocument>('up', '--no-samples', '--pull', 'never');
   });
 
   afterAll(async () => {
-    await place?.run('down');
-    const left = await place?.remains();
     await place?.close();
-    expect(left ?? []).toEqual([]);
+    expect((await place?.remains()) ?? []).toEqual([]);
   });
 
   it('has a container for each program, in the network of a holder', async () => {
@@ -102,7 +100,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     expect((await place.run('deploy', file)).code).toBe(0);
     await place.run('stop');
     expect((await place.run('start')).code).toBe(0);
-    expect((await place.json<{ id: string }[]>('apps')).map(({ id }) => id)).toEqual(['/kept']);
+    expect((await observed.apps()).map(({ id }) => id)).toEqual(['/kept']);
   });
 });
 

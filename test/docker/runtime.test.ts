@@ -1,10 +1,11 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { rm, writeFile } from 'node:fs/promises';
-import { request } from 'node:http';
+import { type ClientRequest, request } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import type { ConsoleCluster } from '../../src/protocols/console.ts';
-import { observeInProcess } from '../integration/observe.ts';
+import { observe } from '../integration/observe.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
@@ -17,19 +18,17 @@ const nodes = ['node-1', 'node-2', 'node-3'];
 describe.skipIf(none)('a cluster in Docker', () => {
   let place: DockerWorkplace;
   let made: StatusDocument;
-  let observed: ReturnType<typeof observeInProcess>;
+  let observed: ReturnType<typeof observe>;
 
   beforeAll(async () => {
     place = await createDockerWorkplace();
-    observed = observeInProcess(place);
+    observed = observe(place);
     made = await place.json<StatusDocument>('up', '--no-samples');
   });
 
   afterAll(async () => {
-    await place?.run('down');
-    const left = await place?.remains();
     await place?.close();
-    expect(left ?? []).toEqual([]);
+    expect((await place?.remains()) ?? []).toEqual([]);
   });
 
   it('has a container for each node, and all services are ready', async () => {
@@ -83,7 +82,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
       const { NetworkSettings } = await place.inspect(name);
       expect(NetworkSettings.Networks[`devcluster-${place.cluster}`]?.IPAddress).toBe(made.nodes[i]!.address);
     }
-    const hosts = (await place.run('exec', 'node-1', '--', 'cat', '/etc/hosts')).stdout;
+    const hosts = await onNode('node-1', 'cat', '/etc/hosts');
     for (const { name, address } of made.nodes) expect(hosts).toContain(`${address}\t${name}`);
   });
 
@@ -103,8 +102,8 @@ describe.skipIf(none)('a cluster in Docker', () => {
   it('finds its names in the cluster by Mesos-DNS', async () => {
     const leader = await observed.leader('mesos-master');
     // Mesos-DNS learns of a leader a moment after its election.
-    const lookUp = async () => (await place.run('exec', 'node-3', '--', 'getent', 'hosts', 'leader.mesos')).stdout;
-    await expect.poll(lookUp).toContain(made.nodes.find(({ name }) => name === leader)!.address);
+    const lookUp = () => onNode('node-3', 'getent', 'hosts', 'leader.mesos');
+    await expect.poll(lookUp, { interval: 250 }).toContain(made.nodes.find(({ name }) => name === leader)!.address);
   });
 
   it('shows logs of nodes and of one service', async () => {
@@ -151,7 +150,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
     expect(inside.stdout).toBe('nobody\n/users\n');
 
     // An agent does the same for operators, by its own API.
-    const apps = await place.json<{ id: string; tasks: { id: string; host: string }[] }[]>('apps');
+    const apps = await observed.apps<{ id: string; tasks: { id: string; host: string }[] }>();
     const [task] = apps.find(({ id }) => id === '/users')!.tasks;
     const agent = `http://${task!.host}:5051`;
     const { frameworks } = JSON.parse(await get(`${agent}/state`));
@@ -178,9 +177,20 @@ describe.skipIf(none)('a cluster in Docker', () => {
     await healthyAgain();
   });
 
-  it('stops and starts a single service', async () => {
+  it('stops and starts a single service, and only copies the status file of nodes with a silent one', async () => {
     await place.run('stop', 'node-1/mesos-dns');
-    expect(serviceOf(await observed.status(), 'node-1', 'mesos-dns')).toMatchObject({ state: 'stopped', ready: false });
+    const copies: string[] = [];
+    const note = (message: unknown) => {
+      const { path } = (message as { request: ClientRequest }).request;
+      if (path.includes('/archive?')) copies.push(path);
+    };
+    subscribe('http.client.request.start', note);
+    onTestFinished(() => void unsubscribe('http.client.request.start', note));
+    const found = await observed.status();
+    expect(serviceOf(found, 'node-1', 'mesos-dns')).toMatchObject({ state: 'stopped', ready: false });
+    const unready = found.nodes.filter(({ services }) => services.some(({ ready }) => !ready));
+    expect(copies).not.toEqual([]);
+    expect(copies.length).toBeLessThanOrEqual(unready.length);
     expect((await place.run('start', 'node-1/mesos-dns')).code).toBe(0);
     await observed.statusUntil((found) => serviceOf(found, 'node-1', 'mesos-dns')?.ready === true);
   });
@@ -253,12 +263,14 @@ describe.skipIf(none)('a cluster in Docker', () => {
     try {
       const { code, stdout } = await other.run('up', '--no-samples', '--json');
       expect([code, JSON.parse(stdout).error.code]).toEqual([6, 'NAME_IN_USE']);
-      await other.run('down');
-      await whole();
     } finally {
       await other.close();
     }
+    await whole();
   });
+
+  const onNode = (name: string, ...command: string[]) =>
+    testEngine.exec(`devcluster-${place.cluster}-${name}`, command);
 
   /** A busy machine may keep a service from answering in time now and then. */
   const whole = () => observed.statusUntil(({ state }) => state === 'running');
@@ -323,7 +335,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     await makeTinyImage(testEngine);
     const container = `/containers/${name}-node-2`;
     await testEngine.call('POST', `/containers/create?name=${name}-node-2`, { Image: tinyImage, Cmd: ['true'] });
-    expect(await refused('')).toMatchObject({ exit: 6, code: 'NAME_IN_USE' });
+    expect(await refused('nodes: 2\n')).toMatchObject({ exit: 6, code: 'NAME_IN_USE' });
     expect((await testEngine.call('DELETE', container)).status).toBe(204);
   });
 
@@ -338,14 +350,14 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   it('leaves nothing behind when it is interrupted', async () => {
     await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\n');
     const { child, ended } = place.start(['up', '--no-samples']);
-    for (;;) if ((await place.remains()).length > 3) break;
+    await vi.waitUntil(async () => (await place.remains()).length > 3, { timeout: 60_000, interval: 20 });
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
     expect(await place.remains()).toEqual([]);
   });
 
   it('is created once by two simultaneous commands', async () => {
-    const both = await Promise.all([place.run('up', '--no-samples'), place.run('up', '--no-samples')]);
+    const both = await Promise.all([1, 2].map(() => place.run('up', '--nodes', '1', '--no-samples')));
     expect(both.map(({ code }) => code).sort()).toEqual([0, 6]);
   });
 
@@ -358,7 +370,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     const { code, stderr } = await place.run('prune');
     expect(code).toBe(2);
     expect(stderr).toContain(
-      `${place.cluster}: its record is gone, but not 4 running containers, 1 network, 4 volumes`,
+      `${place.cluster}: its record is gone, but not 2 running containers, 1 network, 2 volumes`,
     );
     const guest = {
       Image: tinyImage,
@@ -387,7 +399,7 @@ function nodeOf({ nodes: all }: { nodes: { name: string; state: string }[] }, na
 }
 
 function serviceOf(
-  { nodes: all }: Awaited<ReturnType<ReturnType<typeof observeInProcess>['status']>>,
+  { nodes: all }: Awaited<ReturnType<ReturnType<typeof observe>['status']>>,
   node: string,
   component: string,
 ) {

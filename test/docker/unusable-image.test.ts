@@ -7,7 +7,7 @@ import type { Check } from '../../src/cluster/doctor/check.ts';
 import { bin, type Result } from '../integration/devcluster.ts';
 import { pretendNode } from '../support/other-node.ts';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
+import { createDockerWorkplace, type DockerWorkplace, nodeImage } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 
 const none = skipped(
@@ -44,9 +44,7 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
     await writeFile(`${execPath}-real`, `#!/bin/sh\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
     await writeFile(execPath, `#!/bin/sh\nexec '${execPath}-real' "$@"\n`, { mode: 0o755 });
     otherNode = await pretendNode(place.folder, { version: `${major}.0.0`, execPath });
-    await place.json('up', '--no-samples');
-    working = await image();
-    await place.json('down');
+    working = await nodeImage(place);
     await testEngine.call('POST', `/images/${working}/tag?repo=node&tag=${major}-slim`);
   });
   afterEach(() => place.json('down'));

@@ -17,14 +17,13 @@ export async function buildTestImages(
   docker: Docker,
   wanted: readonly string[] = images.map(({ tag }) => tag),
 ): Promise<string[]> {
-  const contents = layers(await bundle());
+  const chosen = images.filter(({ tag }) => wanted.includes(tag));
+  const contents = await layersOf(chosen);
   const hashes = new Map(Object.entries(contents).map(([name, entries]) => [name, hashOf(entries)]));
-  const labelled = images
-    .filter(({ tag }) => wanted.includes(tag))
-    .map((image): ImageSpec => {
-      const hash = createHash('sha256').update(JSON.stringify([image, image.layers.map((name) => hashes.get(name))]));
-      return { ...image, config: { ...image.config, Labels: { [contentLabel]: hash.digest('hex') } } };
-    });
+  const labelled = chosen.map((image): ImageSpec => {
+    const hash = createHash('sha256').update(JSON.stringify([image, image.layers.map((name) => hashes.get(name))]));
+    return { ...image, config: { ...image.config, Labels: { [contentLabel]: hash.digest('hex') } } };
+  });
   const present = await Promise.all(labelled.map((image) => isPresent(docker, image)));
   const missing = labelled.filter((_, i) => !present[i]);
   if (missing.length === 0) return [];
@@ -63,8 +62,14 @@ async function isPresent(docker: Docker, { tag, config }: ImageSpec): Promise<bo
   }
 }
 
+/** The content of these images' layers, by name. */
+export async function layersOf(chosen: readonly ImageSpec[]): Promise<Record<string, readonly Entry[]>> {
+  const used = Object.entries(layers(bundle)).filter(([name]) => chosen.some((image) => image.layers.includes(name)));
+  return Object.fromEntries(await Promise.all(used.map(async ([name, list]) => [name, await list()])));
+}
+
 /** The code of the stand-ins as one file. */
-export async function bundle(): Promise<string> {
+async function bundle(): Promise<string> {
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(new URL('service.ts', import.meta.url))],
     bundle: true,

@@ -45,12 +45,12 @@ const starts = (at: string, component: string) => script(at, `#!/bin/sh\n${servi
 /**
  * The content of the layers. Files are copied from this machine: that takes a second or two, while debootstrap would
  * download and unpack a whole system each time.
- * @param bundle code of the stand-ins (service.ts)
+ * @param bundle makes the code of the stand-ins (service.ts)
  */
-export function layers(bundle: string): Record<string, readonly Entry[]> {
+export function layers(bundle: () => Promise<string>): Record<string, () => Entry[] | Promise<Entry[]>> {
   const sources = fileURLToPath(new URL('.', import.meta.url));
   return {
-    system: [
+    system: () => [
       ...topLinks(),
       ...tools.flatMap((name) => tool(name)),
       link('usr/bin/sh', 'dash'),
@@ -65,17 +65,21 @@ export function layers(bundle: string): Record<string, readonly Entry[]> {
       folder('var/lib'),
       folder('run'),
     ],
-    node: program(process.execPath, 'usr/local/bin/node'),
-    service: [text('devcluster/service.cjs', bundle)],
-    mesos: [starts('usr/bin/mesos-master', 'mesos-master'), starts('usr/bin/mesos-agent', 'mesos-agent'), ...perl()],
-    next: [text('etc/mesos-build', 'next\n')],
-    docker: tool('docker'),
-    dockerCli: portable(staticDocker ?? '/usr/bin/docker', 'usr/local/bin/docker'),
-    marathon: [starts('marathon/bin/marathon', 'marathon'), link('marathon/bin/start', '/marathon/bin/marathon')],
-    dns: [starts('usr/bin/mesos-dns', 'mesos-dns')],
-    fork: [starts('app/main', 'mesos-dns')],
-    java: zookeeperFiles(),
-    zookeeper: [
+    node: () => program(process.execPath, 'usr/local/bin/node'),
+    service: async () => [text('devcluster/service.cjs', await bundle())],
+    mesos: () => [
+      starts('usr/bin/mesos-master', 'mesos-master'),
+      starts('usr/bin/mesos-agent', 'mesos-agent'),
+      ...perl(),
+    ],
+    next: () => [text('etc/mesos-build', 'next\n')],
+    docker: () => tool('docker'),
+    dockerCli: () => portable(staticDocker ?? '/usr/bin/docker', 'usr/local/bin/docker'),
+    marathon: () => [starts('marathon/bin/marathon', 'marathon'), link('marathon/bin/start', '/marathon/bin/marathon')],
+    dns: () => [starts('usr/bin/mesos-dns', 'mesos-dns')],
+    fork: () => [starts('app/main', 'mesos-dns')],
+    java: () => zookeeperFiles(),
+    zookeeper: () => [
       script('docker-entrypoint.sh', readFileSync(join(sources, 'zookeeper-entrypoint.sh'), 'utf8')),
       script(`${zookeeperHome}/bin/zkServer.sh`, readFileSync(join(sources, 'zkServer.sh'), 'utf8')),
       ...['conf', 'data', 'datalog', 'logs'].map((name): Entry => ({ type: 'folder', path: name, uid: 1000 })),

@@ -2,16 +2,19 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { inContainer } from '../../src/runtime/docker/containers.ts';
+import { inImage } from '../../src/runtime/docker/images/embedded-image.ts';
 import { httpCall } from '../../src/support/http-client.ts';
+import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { startNewerApi } from './newer-api.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
 
-const none = skipped(await engineAnswers(), "a cluster's ports in Docker", 'no Docker engine answers');
+const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
 const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'only root can be somebody else');
 
 interface App {
@@ -19,7 +22,7 @@ interface App {
   tasks: { host: string; ports: number[] }[];
 }
 
-describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
+describe.skipIf(none)('a single node in Docker', () => {
   let place: DockerWorkplace;
   let made: StatusDocument;
 
@@ -38,7 +41,8 @@ describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
     const args = ['/usr/local/bin/node', '-e', script];
     await writeFile(file, JSON.stringify({ id, args, cpus: 0.1, mem: 32, portDefinitions: [{ port: 0 }] }));
     await place.json('deploy', file);
-    const [task] = (await place.json<App[]>('apps')).find((app) => app.id === id)!.tasks;
+    onTestFinished(async () => void (await fetch(`${made.endpoints?.marathon}/v2/apps${id}`, { method: 'DELETE' })));
+    const [task] = (await place.query<App[]>('apps')).find((app) => app.id === id)!.tasks;
     // On Linux, `apps` has the node's address, where the forwarder isn't asked.
     return { host: '127.0.0.1', port: task!.ports[0]! };
   };
@@ -48,7 +52,7 @@ describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
       ({ code }) => code as string,
     );
 
-  it('is the only one that opens ports on this machine, and is part of the status', async () => {
+  it('has a port forwarder, which alone opens ports on this machine, and is part of the status', async () => {
     const { HostConfig, NetworkSettings } = await place.inspect('port-forwarder');
     expect([HostConfig.NetworkMode, HostConfig.RestartPolicy.Name]).toEqual(['host', 'always']);
     expect(NetworkSettings.Ports).toEqual({});
@@ -68,7 +72,7 @@ describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
     }
   });
 
-  it('forwards datagrams', async () => {
+  it('gets datagrams forwarded', async () => {
     const script = `const s = require('dgram').createSocket('udp4');
       s.on('message', (data, from) => s.send('to ' + data, from.port, from.address)).bind(process.env.PORT0)`;
     const { host, port } = await deploy('/udp', script);
@@ -81,14 +85,14 @@ describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
     client.close();
   });
 
-  it("resets connections while a task doesn't listen, and reopens all ports after a restart", async () => {
+  it("resets connections while a task doesn't listen, and reopens all ports when the forwarder restarts", async () => {
     const script = `const { existsSync } = require('fs');
       const server = require('http').createServer((_, answer) => answer.end('late'));
       const wait = setInterval(() => existsSync('/tmp/go') && (clearInterval(wait), server.listen(process.env.PORT0)), 20);`;
     const { host, port } = await deploy('/late', script);
     const url = `http://${host}:${port}/`;
     expect(await get(url)).toBe('ECONNRESET');
-    await place.run('exec', 'node-1', '--', 'touch', '/tmp/go');
+    await testEngine.exec(`devcluster-${place.cluster}-node-1`, ['touch', '/tmp/go']);
     await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
     const before = (await place.inspect('port-forwarder')).State.StartedAt;
     await testEngine.exec(`devcluster-${place.cluster}-port-forwarder`, ['sh', '-c', 'kill 1']);
@@ -96,6 +100,49 @@ describe.skipIf(none)('the port forwarder of a cluster in Docker', () => {
       .poll(async () => (await place.inspect('port-forwarder')).State.StartedAt, { timeout: 20_000 })
       .not.toBe(before);
     await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
+  });
+
+  it('does not count tasks that exit with 0 when their node is stopped as crashed', async () => {
+    const polite = { cmd: 'trap "exit 0" TERM; while :; do sleep 1 & wait; done', cpus: 0.1, mem: 32 };
+    const apps = [
+      { ...polite, id: '/process' },
+      { ...polite, id: '/container', container: { type: 'MESOS' }, networks: [{ mode: 'container/bridge' }] },
+    ];
+    await writeFile(join(place.folder, 'apps.json'), JSON.stringify(apps));
+    await place.json('deploy', 'apps.json');
+    await place.json('stop');
+    await place.json('start');
+
+    const states = async () => {
+      const answer = await fetch(`${made.endpoints?.mesos}/tasks`);
+      const { tasks } = (await answer.json()) as { tasks: { name: string; state: string }[] };
+      return tasks.flatMap(({ name, state }) => (['process', 'container'].includes(name) ? state : [])).sort();
+    };
+    await expect
+      .poll(states, { timeout: 30_000 })
+      .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
+    expect((await place.run('apps')).stdout).not.toContain('exited with 0');
+  });
+
+  it('shows in its status why it has ended', async () => {
+    const status = () => place.query<StatusDocument>('status');
+    const { Id } = await place.inspect('node-1');
+    // From its next start on, this container's host has an unhandled error on SIGUSR2.
+    const fault = `process.on('SIGUSR2', () => { throw new Error('a bug'); });`;
+    await testEngine.exec(Id, ['/bin/sh', '-c', 'printf "\\n%s\\n" "$0" >> "$1"', fault, inImage.host]);
+    const killed = await place.json<StatusDocument>('node', 'kill', 'node-1');
+    expect(killed.nodes[0]?.failure).toMatchObject({ cause: 'killed', restart: 'none' });
+    expect((await place.json<StatusDocument>('start')).nodes[0]).not.toHaveProperty('failure');
+
+    const { pid } = JSON.parse(await testEngine.exec(Id, ['cat', inContainer.pidFile]));
+    await testEngine.exec(Id, ['/bin/sh', '-c', `kill -USR2 ${pid}`]);
+    const back = await until(status, ({ state, nodes }) => state === 'running' && nodes[0]?.failure !== undefined);
+    expect(back.nodes[0]?.failure).toMatchObject({ cause: 'internal-error', restart: 'done', error: 'a bug' });
+    expect(await place.takeUncaught()).toEqual([expect.stringContaining('a bug')]);
+
+    await place.act('node-1', 'kill');
+    const down = await until(status, ({ nodes }) => nodes[0]?.failure?.restart === 'none');
+    expect(down.nodes[0]?.failure?.message).toBe('it ended with exit code 137 (SIGKILL)');
   });
 });
 
