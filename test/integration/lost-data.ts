@@ -31,6 +31,8 @@ interface Setting {
   prepare: string;
   /** The container with this persistent volume. */
   container(volume: object): object;
+  /** Whether to leave out the ways that only differ in what the command line does before the same removal. */
+  onlyMoves?: boolean;
 }
 
 const small = { cpus: 0.1, mem: 64 };
@@ -83,41 +85,43 @@ export function testLostData(setting: Setting): void {
     await seesRows();
   });
 
-  test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
-    await group(web, { ...web, id: 'new' });
-    expect((await run('diff', 'gr.json')).stdout).toMatch(/db is removed, with its data.*trash restore \/gr\/db/s);
-    const deployed = await run('deploy', 'gr.json');
-    expect(deployed.stdout).toMatch(/^deployed: \/gr\/new(, \/gr\/web)?\nremoved: \/gr\/db\n$/);
-    await restores(deployed);
-  });
-
-  test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
-    await group(db(), web);
-    const { child, ended } = setting.place().start(['deploy', '--watch', 'gr.json']);
-    let said = '';
-    child.stderr?.on('data', (chunk) => {
-      said += chunk;
+  if (!setting.onlyMoves) {
+    test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
+      await group(web, { ...web, id: 'new' });
+      expect((await run('diff', 'gr.json')).stdout).toMatch(/db is removed, with its data.*trash restore \/gr\/db/s);
+      const deployed = await run('deploy', 'gr.json');
+      expect(deployed.stdout).toMatch(/^deployed: \/gr\/new(, \/gr\/web)?\nremoved: \/gr\/db\n$/);
+      await restores(deployed);
     });
-    const says = (text: RegExp) => vi.waitFor(() => expect(said).toMatch(text), { timeout: 60_000 });
-    try {
-      await says(/deploy \/gr.* in /);
-      await group({ ...db(), id: 'bd' }, web);
-      await says(/Not deployed: that would remove \/gr\/db with its data/);
-      await group(db(), { ...web, env: { SAVED: 'again' } });
-      await says(/SAVED.*deploy \/gr.* in /s);
-    } finally {
-      child.kill('SIGINT');
-      await ended;
-    }
-    await seesRows();
-  });
 
-  test('a group with the id / reports what it removed', async () => {
-    await write('root.json', { id: '/', groups: [{ id: 'other', apps: [web] }] });
-    const deployed = await run('deploy', 'root.json');
-    expect(deployed.stdout).toMatch(/^deployed: \/other\/web\nremoved: .*\/gr\/db/);
-    await restores(deployed);
-  });
+    test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
+      await group(db(), web);
+      const { child, ended } = setting.place().start(['deploy', '--watch', 'gr.json']);
+      let said = '';
+      child.stderr?.on('data', (chunk) => {
+        said += chunk;
+      });
+      const says = (text: RegExp) => vi.waitFor(() => expect(said).toMatch(text), { timeout: 60_000 });
+      try {
+        await says(/deploy \/gr.* in /);
+        await group({ ...db(), id: 'bd' }, web);
+        await says(/Not deployed: that would remove \/gr\/db with its data/);
+        await group(db(), { ...web, env: { SAVED: 'again' } });
+        await says(/SAVED.*deploy \/gr.* in /s);
+      } finally {
+        child.kill('SIGINT');
+        await ended;
+      }
+      await seesRows();
+    });
+
+    test('a group with the id / reports what it removed', async () => {
+      await write('root.json', { id: '/', groups: [{ id: 'other', apps: [web] }] });
+      const deployed = await run('deploy', 'root.json');
+      expect(deployed.stdout).toMatch(/^deployed: \/other\/web\nremoved: .*\/gr\/db/);
+      await restores(deployed);
+    });
+  }
 
   test('after `remove`, the app starts empty on another node, and the restore keeps what it wrote there', async () => {
     expect((await run('remove', '/gr/db')).stderr).toContain('Removing /gr/db moves its data to the trash');
