@@ -29,18 +29,18 @@ afterEach(async () => {
 });
 afterAll(() => bench.close());
 
-/** Services of a node, and of three. */
+/** Services of a node, and of a cluster. */
 const each = components.length;
-const all = 3 * each;
+const all = (plan: ClusterPlan) => plan.nodes.length * each;
 
-/** Starts three hosts and resolves when every service is ready. */
-async function up(name: string, extra: Parameters<typeof fakePlan>[2] = {}) {
+/** Starts up to three hosts and resolves when every service is ready. */
+async function up(name: string, hosts = 1) {
   names.push(name);
-  const site = await runtime.reserve(siteRequest(name));
-  const plan = fakePlan(name, site, extra);
+  const request = siteRequest(name);
+  const plan = fakePlan(name, await runtime.reserve({ ...request, nodes: request.nodes.slice(0, hosts) }));
   const seen = watch(runtime, plan);
   for (const node of plan.nodes) for (const unit of node.units) await runtime.start(plan, unit);
-  await seen.until((events) => count(events, 'service-ready') >= all);
+  await seen.until((events) => count(events, 'service-ready') >= all(plan));
   return { plan, seen };
 }
 
@@ -81,9 +81,9 @@ const stateOf = async (plan: ClusterPlan) =>
   Object.fromEntries((await runtime.inspect(plan)).map((u) => [u.id, u.state]));
 const livesStill = (pid: number) => identify(pid) !== undefined;
 
-describe('three hosts', () => {
+describe('hosts', () => {
   it('give each service its own arguments and variables, and none of their own', async () => {
-    const { plan, seen } = await up('own-values');
+    const { plan, seen } = await up('own-values', 3);
     for (const node of plan.nodes)
       for (const { component, url, args, env } of node.units[0]!.services) {
         const context = await contextOf(url!);
@@ -107,10 +107,12 @@ describe('three hosts', () => {
   });
 
   it('restart only the service that has exited', async () => {
-    const { plan, seen } = await up('exits');
+    const { plan, seen } = await up('exits', 2);
     const before = await Promise.all(plan.nodes.map(({ name }) => recordOf(plan, name)));
     await httpCall(`${urlOf(plan, 'node-2', 'marathon')}/exit`, { method: 'POST' });
-    await seen.until((events) => count(events, 'service-exited') === 1 && count(events, 'service-ready') === all + 1);
+    await seen.until(
+      (events) => count(events, 'service-exited') === 1 && count(events, 'service-ready') === all(plan) + 1,
+    );
     expect(seen.events.filter(({ type }) => type === 'service-exited')).toEqual([
       { type: 'service-exited', unit: 'node-2', component: 'marathon', code: 3, reason: 'lost leadership' },
     ]);
@@ -120,7 +122,7 @@ describe('three hosts', () => {
   });
 
   it("don't depend on each other, and their tasks don't depend on them", async () => {
-    const { plan, seen } = await up('killed');
+    const { plan, seen } = await up('killed', 3);
     const task = await startTask(plan, 'node-3', 'sleep 1000');
     process.kill((await recordOf(plan, 'node-3')).pid, 'SIGKILL');
     await seen.until((events) => count(events, 'unit-exited') === 1);
@@ -129,7 +131,7 @@ describe('three hosts', () => {
     expect(livesStill(task)).toBe(true);
 
     await runtime.start(plan, nodeOf(plan, 'node-3').units[0]!);
-    await seen.until((events) => count(events, 'service-ready') === all + each);
+    await seen.until((events) => count(events, 'service-ready') === all(plan) + each);
     expect(await stateOf(plan)).toMatchObject({ 'node-3': 'running' });
     expect(livesStill(task)).toBe(true);
     seen.stop();
@@ -162,7 +164,7 @@ describe('a host with an unhandled error', () => {
   }
 
   it('is replaced, with its tasks, its partition and its stopped services', async () => {
-    const { plan, seen } = await up('crash');
+    const { plan, seen } = await up('crash', 2);
     const node = nodeOf(plan, 'node-1');
     const task = await startTask(plan, 'node-1', 'sleep 1000');
     await runtime.partition(plan, node, true);
@@ -241,18 +243,18 @@ describe('a service that does not start', () => {
 
 describe('operations on nodes', () => {
   it('stop in order, with their tasks, and start again', async () => {
-    const { plan, seen } = await up('stopping');
+    const { plan, seen } = await up('stopping', 2);
     const polite = await startTask(plan, 'node-1', 'sleep 1000');
     await runtime.stop(plan, nodeOf(plan, 'node-1'));
     expect(livesStill(polite)).toBe(false);
-    expect(await stateOf(plan)).toEqual({ 'node-1': 'stopped', 'node-2': 'running', 'node-3': 'running' });
+    expect(await stateOf(plan)).toEqual({ 'node-1': 'stopped', 'node-2': 'running' });
     const log = await readFile(join(folderOf(plan, 'node-1'), 'logs/host.log'), 'utf8');
     expect(log.indexOf('mesos-agent was stopped')).toBeLessThan(log.indexOf('stopping signal=SIGTERM'));
     expect(log).toContain('all services were stopped');
     await runtime.stop(plan, nodeOf(plan, 'node-1'));
 
     await runtime.start(plan, nodeOf(plan, 'node-1').units[0]!);
-    await seen.until((events) => count(events, 'service-ready') === all + each);
+    await seen.until((events) => count(events, 'service-ready') === all(plan) + each);
     seen.stop();
   });
 
@@ -267,17 +269,17 @@ describe('operations on nodes', () => {
 
   it('kill everything on a node at once', async () => {
     const { plan, seen } = await up('node-kill');
-    const task = await startTask(plan, 'node-2', 'sleep 1000 & sleep 1000');
-    const { pid } = await recordOf(plan, 'node-2');
-    await runtime.kill(plan, nodeOf(plan, 'node-2'));
+    const task = await startTask(plan, 'node-1', 'sleep 1000 & sleep 1000');
+    const { pid } = await recordOf(plan, 'node-1');
+    await runtime.kill(plan, nodeOf(plan, 'node-1'));
     expect([pid, task].filter(livesStill)).toEqual([]);
-    await runtime.kill(plan, nodeOf(plan, 'node-2'));
-    expect(await stateOf(plan)).toMatchObject({ 'node-2': 'failed' });
+    await runtime.kill(plan, nodeOf(plan, 'node-1'));
+    expect(await stateOf(plan)).toMatchObject({ 'node-1': 'failed' });
     seen.stop();
   });
 
   it('pause and resume a node with its tasks', async () => {
-    const { plan, seen } = await up('pausing');
+    const { plan, seen } = await up('pausing', 2);
     const task = await startTask(plan, 'node-1', 'sleep 1000');
     // Until it has executed its program, it can't be distinguished from the host.
     await eventually(async () => expect(await readFile(`/proc/${task}/cmdline`, 'utf8')).toContain('1000'));
@@ -285,8 +287,7 @@ describe('operations on nodes', () => {
     await runtime.pause(plan, nodeOf(plan, 'node-1'));
     await runtime.pause(plan, nodeOf(plan, 'node-1'));
     // One that waits for the disk at that moment stops once it is back.
-    while ([pid, task].some((each) => readStat(each)?.state !== 'T'))
-      await new Promise((resolve) => setImmediate(resolve));
+    await eventually(() => expect([pid, task].map((each) => readStat(each)?.state)).toEqual(['T', 'T']));
     expect(await stateOf(plan)).toMatchObject({ 'node-1': 'paused', 'node-2': 'running' });
     await runtime.resume(plan, nodeOf(plan, 'node-1'));
     expect(await stateOf(plan)).toMatchObject({ 'node-1': 'running' });
@@ -328,7 +329,7 @@ describe('operations on nodes', () => {
   });
 
   it('cut a node off from the others, also after its host was restarted, and heal it', async () => {
-    const { plan, seen } = await up('cut-off');
+    const { plan, seen } = await up('cut-off', 3);
     const dial = async (from: string, to: string) => {
       const { host, port } = nodeOf(plan, to).site.published.marathon;
       return (await httpCall(`${urlOf(plan, from, 'mesos-master')}/dial/${host}/${port}`)).status;
@@ -342,7 +343,7 @@ describe('operations on nodes', () => {
 
     await runtime.kill(plan, nodeOf(plan, 'node-1'));
     await runtime.start(plan, nodeOf(plan, 'node-1').units[0]!);
-    await seen.until((events) => count(events, 'service-ready') === all + each);
+    await seen.until((events) => count(events, 'service-ready') === all(plan) + each);
     expect(await dial('node-1', 'node-2')).toBe(502);
 
     await runtime.partition(plan, nodeOf(plan, 'node-2'), false);
@@ -352,7 +353,7 @@ describe('operations on nodes', () => {
   });
 
   it('run a command with the node in its environment', async () => {
-    const { plan, seen } = await up('exec');
+    const { plan, seen } = await up('exec', 2);
     const node = nodeOf(plan, 'node-2');
     const check = `[ "$DEVCLUSTER_NODE" = node-2 ] && [ "$DEVCLUSTER_NODE_ADDRESS" = ${node.site.address} ] && exit 42`;
     expect(await runtime.exec(plan, node, ['sh', '-c', check])).toBe(42);
@@ -378,13 +379,13 @@ describe('two processes that use a cluster at the same time', () => {
   });
 
   it('see what the other has started', async () => {
-    const { plan, seen } = await up('seen-by-others');
+    const { plan, seen } = await up('seen-by-others', 2);
     const other = bench.runtime();
     const theirs = watch(other, plan);
-    await theirs.until((events) => count(events, 'service-ready') === all);
+    await theirs.until((events) => count(events, 'service-ready') === all(plan));
     process.kill((await recordOf(plan, 'node-1')).pid, 'SIGKILL');
     await theirs.until((events) => count(events, 'unit-exited') === 1);
-    expect((await other.inspect(plan)).map(({ state }) => state)).toEqual(['failed', 'running', 'running']);
+    expect((await other.inspect(plan)).map(({ state }) => state)).toEqual(['failed', 'running']);
     theirs.stop();
     seen.stop();
   });
@@ -401,7 +402,7 @@ describe('removal', () => {
   const nothing = { folder: false, claims: 0 };
 
   it('leaves no process, task, folder or claim', async () => {
-    const { plan, seen } = await up('removed');
+    const { plan, seen } = await up('removed', 3);
     const tasks = await Promise.all(plan.nodes.map(({ name }) => startTask(plan, name, 'sleep 1000 & sleep 1000')));
     const hosts = await Promise.all(plan.nodes.map(({ name }) => recordOf(plan, name)));
     await runtime.remove('removed', { keepData: false });
@@ -413,7 +414,7 @@ describe('removal', () => {
   });
 
   it('finds processes without their pid files, and does not touch one that reuses a pid', async () => {
-    const { plan, seen } = await up('no-pid-files');
+    const { plan, seen } = await up('no-pid-files', 3);
     const hosts = await Promise.all(plan.nodes.map(({ name }) => recordOf(plan, name)));
     await writeFile(join(folderOf(plan, 'node-1'), 'pid'), 'half a rec');
     const stranger = { pid: process.pid, startTime: '1', controlSocket: '/nowhere' };
@@ -435,7 +436,7 @@ describe('removal', () => {
   });
 
   it('keeps the data on request, with its ports and addresses, and nothing else', async () => {
-    const { plan, seen } = await up('kept');
+    const { plan, seen } = await up('kept', 3);
     await runtime.remove('kept', { keepData: true });
     expect(await readdir(folderOf(plan, 'node-1'))).toEqual(['data']);
     expect(await readFile(join(nodeOf(plan, 'node-1').site.dataDir, 'marathon/settings'), 'utf8')).toBe('marathon');
@@ -464,7 +465,7 @@ describe('a stale pid file', () => {
     expect(await stateOf(plan)).toMatchObject({ 'node-1': 'failed' });
     await runtime.kill(plan, nodeOf(plan, 'node-1'));
     await runtime.start(plan, nodeOf(plan, 'node-1').units[0]!);
-    await seen.until((events) => count(events, 'service-ready') === all + each);
+    await seen.until((events) => count(events, 'service-ready') === all(plan) + each);
     expect((await recordOf(plan, 'node-1')).pid).not.toBe(process.pid);
     seen.stop();
   });
@@ -478,7 +479,7 @@ describe('a lost pid file', () => {
     await runtime.start(plan, nodeOf(plan, 'node-1').units[0]!);
     expect(await recordOf(plan, 'node-1')).toEqual(before);
     await writeFile(join(folderOf(plan, 'node-1'), 'pid'), 'spoilt');
-    expect((await runtime.inspect(plan)).map(({ state }) => state)).toEqual(['running', 'running', 'running']);
+    expect((await runtime.inspect(plan)).map(({ state }) => state)).toEqual(['running']);
     await writeFile(join(folderOf(plan, 'node-1'), 'pid'), 'spoilt');
     await runtime.stop(plan, nodeOf(plan, 'node-1'));
     expect(isAlive(before)).toBe(false);

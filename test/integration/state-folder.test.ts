@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { components } from '../../src/protocols/components.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import type { Runtime } from '../../src/runtime/types.ts';
 import { identify } from '../../src/support/process.ts';
@@ -32,7 +33,7 @@ async function up(runtime: Runtime, name: string) {
     runtime.watch(
       plan,
       ({ type }) => {
-        if (type === 'service-ready' && ++ready === 5) resolve();
+        if (type === 'service-ready' && ++ready === components.length) resolve();
       },
       abort.signal,
     );

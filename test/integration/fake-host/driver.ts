@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { ClusterPlan } from '../../../src/plan/types.ts';
+import { components } from '../../../src/protocols/components.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { createProcessRuntime } from '../../../src/runtime/process/index.ts';
 import { DevclusterError } from '../../../src/support/errors.ts';
@@ -31,7 +32,7 @@ async function up(): Promise<ClusterPlan> {
       (event) => {
         if (event.type === 'service-ready') count++;
         else reject(new Error(JSON.stringify(event)));
-        if (count === 15) resolve();
+        if (count === plan.nodes.length * components.length) resolve();
       },
       abort.signal,
     );
