@@ -11,8 +11,10 @@ import { readTextIfExists } from '../../src/support/files.ts';
 import { httpCall } from '../../src/support/http-client.ts';
 import { silentLogger } from '../../src/support/logger.ts';
 import { createNetwork } from '../../src/support/network.ts';
+import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 /** Users of the machine who don't own the cluster. */
 const nobody = 65534;
@@ -48,7 +50,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'only root can be
     beforeAll(async () => {
       place = await createWorkplace();
       await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
-      await place.json('up');
+      await callJson(place, 'up');
       const record = await readTextIfExists(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'));
       const [node] = (JSON.parse(record ?? '') as PlannedRecord).plan.nodes;
       address = node!.site.address;
@@ -58,7 +60,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'only root can be
     });
     afterAll(() => place.close());
 
-    const apps = async () => (await place.json<{ id: string }[]>('apps')).map(({ id }) => id);
+    const apps = async () => (await callJson<{ id: string }[]>(place, 'apps')).map(({ id }) => id);
 
     it('serves its owner on all ports, and nobody else on any', async () => {
       expect((await runAs(0, askPorts, address, ...ports)).split('\n').filter(Boolean).sort()).toEqual(
@@ -101,13 +103,15 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'only root can be
         }),
       );
       await writeFile(join(place.folder, '.env'), 'ONE=the-secret\n');
-      await place.json('secret', 'import', '.env');
-      await place.json('deploy', 'app.json');
-      const said = async () => (await place.run('logs', 'app:/asks', '--no-color')).stdout;
-      await vi.waitFor(async () => expect(await said()).toMatch(/answer/), { timeout: 60_000, interval: 200 });
-      expect(await said()).toContain(String(nobody));
-      expect(await said()).toContain('the-secret');
-      expect(await said()).toContain('answer 200');
+      await callJson(place, 'secret', 'import', '.env');
+      await callJson(place, 'deploy', 'app.json');
+      const { stdout: said } = await until(
+        () => place.run('logs', 'app:/asks', '--no-color'),
+        ({ stdout }) => stdout.includes('answer'),
+      );
+      expect(said).toContain(String(nobody));
+      expect(said).toContain('the-secret');
+      expect(said).toContain('answer 200');
       expect(await runAs(nobody, ask)).toBe('no answer\n');
       const inside = await place.run('exec', '/asks', '--', 'sh', '-c', 'id -u; echo $MARATHON_APP_ID');
       expect(inside.stdout).toBe(`${nobody}\n/asks\n`);
@@ -115,13 +119,14 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'only root can be
 
     it('serves everybody once it is shared', async () => {
       await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nnetwork: { share: true }\n');
-      const { stdout } = await place.run('up');
+      const { stdout } = await call(place, 'up');
       expect(stdout).toContain('Everybody who reaches its ports may use this cluster');
       expect(await runAs(somebody, askPorts, address, ...ports)).not.toBe('');
     });
   },
 );
 
+// Its commands are processes: after one had run in this process, requests from here would have the credentials.
 describe('a cluster that requires credentials', () => {
   let place: Workplace;
   let env: Record<string, string>;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { observeInProcess } from './observe.ts';
+import { call, callJson } from './in-process.ts';
 
 interface AppDocument {
   id: string;
@@ -17,14 +17,12 @@ interface AppDocument {
 }
 
 let place: Workplace;
-const app = async (id: string) =>
-  (await observeInProcess(place).apps<AppDocument>()).find((candidate) => candidate.id === id);
+const app = async (id: string) => (await place.query<AppDocument[]>('apps')).find((candidate) => candidate.id === id);
 const definition = (name: string, content: unknown) => writeFile(join(place.folder, name), JSON.stringify(content));
 
 beforeAll(async () => {
   place = await createWorkplace();
-  const up = await place.run('up', '--nodes', '1', '--no-samples');
-  expect(up.code, up.stderr).toBe(0);
+  await callJson(place, 'up', '--nodes', '1', '--no-samples');
 });
 afterAll(() => place.close());
 
@@ -32,8 +30,8 @@ describe('a crash that nobody saw', () => {
   it('is in `events --since` and among the restarts in `apps`', async () => {
     const cmd = `cd ${place.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
     await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
-    await place.json('deploy', 'once.json');
-    expect((await place.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
+    await callJson(place, 'deploy', 'once.json');
+    expect((await call(place, 'apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
     const { stdout } = await place.run('events', '--since', '1h', '--app', 'once');
     expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 
@@ -41,7 +39,7 @@ describe('a crash that nobody saw', () => {
     let followed = '';
     child.stdout?.on('data', (text) => (followed += text));
     await expect.poll(() => followed).toContain('"exitCode":3');
-    await place.json('remove', '/once');
+    await callJson(place, 'remove', '/once');
     await expect.poll(() => followed).toContain('"type":"removal"');
     child.kill('SIGINT');
     await ended;
@@ -61,7 +59,8 @@ describe("an app's life", () => {
       mem: 32,
       healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
     });
-    const { deployments } = await place.json<{ deployments: { state: string; apps: string[] }[] }>(
+    const { deployments } = await callJson<{ deployments: { state: string; apps: string[] }[] }>(
+      place,
       'deploy',
       'my-app.json',
     );
@@ -74,21 +73,21 @@ describe("an app's life", () => {
     };
     expect(await word()).toBe('first');
 
-    await place.json('scale', '/my-app', '3');
+    await callJson(place, 'scale', '/my-app', '3');
     expect(await app('/my-app')).toMatchObject({ instances: 3, tasksRunning: 3 });
 
-    await place.json('update', 'my-app', '--set', 'env.WORD=second');
+    await callJson(place, 'update', 'my-app', '--set', 'env.WORD=second');
     expect(await word()).toBe('second');
 
-    await place.json('rollback', '/my-app', '--to', first!.version);
+    await callJson(place, 'rollback', '/my-app', '--to', first!.version);
     expect(await word()).toBe('first');
     expect((await app('/my-app'))?.instances).toBe(1);
 
     const before = (await app('/my-app'))!.tasks[0]!.id;
-    await place.json('restart-app', '/my-app');
+    await callJson(place, 'restart-app', '/my-app');
     expect((await app('/my-app'))!.tasks[0]!.id).not.toBe(before);
 
-    await place.json('remove', '/my-app');
+    await callJson(place, 'remove', '/my-app');
     expect(await app('/my-app')).toBeUndefined();
   });
 
@@ -105,26 +104,26 @@ describe("an app's life", () => {
       scaling: { kind: 'fixed', instances: 2 },
     };
     await definition('duo.json', { ...pod, id: '/duo/pair' });
-    await place.json('deploy', 'duo.json');
+    await callJson(place, 'deploy', 'duo.json');
     const listed = await app('/duo/pair');
     expect(listed).toMatchObject({ pod: true, instances: 2, tasksRunning: 4, deployments: [] });
     expect(listed!.tasks.map(({ id, ports }) => [/\.([ab])\.1$/.exec(id)?.[1], ports.length])).toEqual(
       [...'abab'].map((name) => [name, 1]),
     );
-    expect((await place.run('apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
+    expect((await call(place, 'apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
     const instances = async () => (await app('/duo/pair'))!.tasks.map(({ id }) => id);
     const before = await instances();
-    expect((await place.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
+    expect((await call(place, 'deploy', 'duo.json')).stdout).toContain('nothing to change');
     expect(await instances()).toEqual(before);
     await definition('duo.json', { ...pod, id: '/duo/pair', environment: { WORD: 'changed' } });
-    expect((await place.run('diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
-    await place.json('deploy', 'duo.json');
-    await place.json('scale', '/duo/pair', '1');
+    expect((await call(place, 'diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
+    await callJson(place, 'deploy', 'duo.json');
+    await callJson(place, 'scale', '/duo/pair', '1');
     const [first] = await instances();
-    await place.json('restart-app', '/duo/pair');
+    await callJson(place, 'restart-app', '/duo/pair');
     expect(await instances()).not.toContain(first);
     expect((await place.run('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
-    await place.json('remove', '/duo/pair');
+    await callJson(place, 'remove', '/duo/pair');
     expect(await app('/duo/pair')).toBeUndefined();
   });
 
@@ -135,7 +134,7 @@ describe("an app's life", () => {
       cpus: 0.1,
       mem: 16,
     });
-    await place.json('deploy', 'talker.json');
+    await callJson(place, 'deploy', 'talker.json');
     const { ended, child } = place.start(['logs', 'app:/talker', '-f']);
     let seen = '';
     await new Promise<void>((resolve) => {
@@ -147,7 +146,7 @@ describe("an app's life", () => {
     child.kill('SIGINT');
     await ended;
     expect(seen).toContain('to-stdout');
-    await place.json('remove', '/talker');
+    await callJson(place, 'remove', '/talker');
   });
 });
 
@@ -180,17 +179,17 @@ describe('the catalog', () => {
     const added = await place.json<Added>('catalog', 'add', './greeter', '--set', 'word=moin');
     expect(added.id).toBe('/catalog/greeter');
     expect(await textAt(added.urls.here)).toBe('moin');
-    expect(await textAt((await place.json<Added>('catalog', 'add', './greeter')).urls.here)).toBe('moin');
-    expect((await place.json<{ GREETER_URL: string }>('env')).GREETER_URL).toBe(added.urls.here);
-    const listed = await place.json<{ name: string; added: Added[] }[]>('catalog');
+    expect(await textAt((await callJson<Added>(place, 'catalog', 'add', './greeter')).urls.here)).toBe('moin');
+    expect((await callJson<{ GREETER_URL: string }>(place, 'env')).GREETER_URL).toBe(added.urls.here);
+    const listed = await callJson<{ name: string; added: Added[] }[]>(place, 'catalog');
     expect(listed.find(({ name }) => name === 'greeter')?.added).toMatchObject([{ id: '/catalog/greeter' }]);
     expect((await place.run('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
 
-    const unasked = await place.run('catalog', 'remove', 'greeter');
+    const unasked = await call(place, 'catalog', 'remove', 'greeter');
     expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('move its data to the trash')]);
-    await place.json('catalog', 'remove', 'greeter', '--yes');
+    await callJson(place, 'catalog', 'remove', 'greeter', '--yes');
     expect(await app('/catalog/greeter')).toBeUndefined();
-    expect((await place.run('catalog', 'remove', 'greeter')).code).toBe(5);
+    expect((await call(place, 'catalog', 'remove', 'greeter')).code).toBe(5);
   });
 
   it('is changed by one command after the other', async () => {
@@ -198,12 +197,12 @@ describe('the catalog', () => {
     const mayEnd = join(place.folder, 'may-end');
     await definition('slow/marathon.json', {
       id: 'x',
-      cmd: `trap 'until [ -e ${mayEnd} ]; do sleep 0.05; done; exit' TERM; while :; do sleep 0.05; done`,
+      cmd: `trap 'until [ -e ${mayEnd} ]; do sleep 0.05; done; exit' TERM; sleep 1000 & wait`,
       cpus: 0.1,
       mem: 32,
       taskKillGracePeriodSeconds: 60,
     });
-    expect((await place.run('catalog', 'add', './slow')).code).toBe(0);
+    expect((await call(place, 'catalog', 'add', './slow')).code).toBe(0);
     const removal = place.start(['catalog', 'remove', 'slow']);
     await until(
       () => app('/catalog/slow'),
@@ -215,13 +214,13 @@ describe('the catalog', () => {
     await writeFile(mayEnd, '');
     expect((await removal.ended).code).toBe(0);
     expect((await addition.ended).code).toBe(0);
-    expect((await place.run('catalog', 'remove', 'slow')).code).toBe(0);
+    expect((await call(place, 'catalog', 'remove', 'slow')).code).toBe(0);
   });
 
   it("leaves nothing behind for an entry that can't run", async () => {
     await mkdir(join(place.folder, 'giant'));
     await definition('giant/marathon.json', { id: 'x', cmd: 'sleep 1000', mem: 999_999 });
-    const result = await place.run('catalog', 'add', './giant');
+    const result = await call(place, 'catalog', 'add', './giant');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('needs 999999 MB of memory')]);
     expect(await app('/catalog/giant')).toBeUndefined();
   });
@@ -230,7 +229,7 @@ describe('the catalog', () => {
 describe('what cannot run', () => {
   it('a definition that fails Marathon’s validation is refused with the paths', async () => {
     await definition('bad.json', { id: '/bad', cmd: 'sleep 1', instances: -1 });
-    const result = await place.run('deploy', 'bad.json');
+    const result = await call(place, 'deploy', 'bad.json');
     expect(result.code).toBe(2);
     expect(result.stderr).toContain('/instances: ');
     expect(await app('/bad')).toBeUndefined();
@@ -238,7 +237,7 @@ describe('what cannot run', () => {
 
   it("a file that isn't JSON is refused with the line of the error", async () => {
     await writeFile(join(place.folder, 'broken.json'), '{\n "id": "/x",,\n}');
-    const result = await place.run('deploy', 'broken.json', '--json');
+    const result = await call(place, 'deploy', 'broken.json', '--json');
     expect(result.code).toBe(2);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NOT_A_DEFINITION',
@@ -248,7 +247,7 @@ describe('what cannot run', () => {
 
   it('a Docker-image app is refused at once with an alternative', async () => {
     await definition('image.json', { id: '/image', container: { type: 'DOCKER', docker: { image: 'nginx:1' } } });
-    const result = await place.run('deploy', 'image.json', '--json');
+    const result = await call(place, 'deploy', 'image.json', '--json');
     expect(result.code).toBe(3);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NO_CONTAINERS',
@@ -263,6 +262,6 @@ describe('what cannot run', () => {
       ['rollback', '/none'],
       ['logs', 'app:/none'],
     ])
-      expect((await place.run(...args)).code, args.join(' ')).toBe(5);
+      expect((await call(place, ...args)).code, args.join(' ')).toBe(5);
   });
 });

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 describe('a cluster with budgets', () => {
   let place: Workplace;
@@ -22,8 +23,8 @@ describe('a cluster with budgets', () => {
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
     };
     await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
-    await place.json('up');
-    await place.json('deploy', 'app.json');
+    await callJson(place, 'up');
+    await callJson(place, 'deploy', 'app.json');
   });
   afterAll(() => place.close());
 
@@ -38,17 +39,17 @@ describe('a cluster with budgets', () => {
 
   it('loses ended sandboxes by prune, but only with consent, and never a volume', async () => {
     expect((await place.run('job', 'run', '--', 'touch', 'ended')).code).toBe(0);
-    const listed = await place.run('prune', '--json');
+    const listed = await call(place, 'prune', '--json');
     expect([listed.code, JSON.parse(listed.stdout)]).toEqual([0, { removed: [], failed: [] }]);
-    expect((await place.run('prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
+    expect((await call(place, 'prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
     expect(await files('ended')).toHaveLength(1);
 
     const sandboxes = [{ name: place.cluster, count: 1, failures: [] }];
-    expect(await place.json('prune', '--yes')).toMatchObject({ removed: [], failed: [], sandboxes });
+    expect(await callJson(place, 'prune', '--yes')).toMatchObject({ removed: [], failed: [], sandboxes });
     expect([await files('ended'), await files('running')]).toEqual([[], [expect.any(String)]]);
 
     await place.json('down', '--keep-data');
-    expect((await place.run('prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
+    expect((await call(place, 'prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
     expect(await files('running')).toEqual([]);
     const [treasure = ''] = await files('treasure');
     expect(await readFile(treasure, 'utf8')).toBe('kept\n');

@@ -3,7 +3,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { identify } from '../../src/support/process.ts';
 import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 let place: Workplace;
 beforeAll(async () => {
@@ -19,6 +21,8 @@ interface Failure {
 function failure({ stdout }: Result): Failure['error'] {
   return (JSON.parse(stdout) as Failure).error;
 }
+
+const withVariables = (env: Record<string, string>) => ({ ...place, environment: { ...place.environment, ...env } });
 
 describe('before there is a cluster', () => {
   it('the version is printed, as text and as JSON', async () => {
@@ -82,9 +86,9 @@ describe('before there is a cluster', () => {
   );
 
   it('list is empty, and down has nothing to do', async () => {
-    expect(await place.json('list')).toEqual([]);
-    expect(await place.json('down')).toEqual({ name: place.cluster, removed: false });
-    expect(await place.json('down', '--all')).toEqual({ removed: [] });
+    expect(await callJson(place, 'list')).toEqual([]);
+    expect(await callJson(place, 'down')).toEqual({ name: place.cluster, removed: false });
+    expect(await callJson(place, 'down', '--all')).toEqual({ removed: [] });
   });
 
   it("what isn't possible here has exit code 3 and an alternative", async () => {
@@ -103,7 +107,7 @@ describe('before there is a cluster', () => {
   it('a wrong configuration reports every mistake with its line, and exit code 2', async () => {
     const file = join(place.folder, 'devcluster.yml');
     await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');
-    const result = await place.run('up');
+    const result = await call(place, 'up');
     await rm(file);
     expect(result.code).toBe(2);
     expect(result.stderr).toContain("devcluster.yml:2: nodez: unknown key 'nodez' (did you mean 'nodes'?)");
@@ -113,7 +117,7 @@ describe('before there is a cluster', () => {
   it('a state folder that can not be written has exit code 3', async () => {
     await writeFile(join(place.folder, 'no-folder'), '');
     const env = { XDG_STATE_HOME: join(place.folder, 'no-folder') };
-    const result = await place.start(['up', '--json'], env).ended;
+    const result = await call(withVariables(env), 'up', '--json');
     expect([result.code, failure(result).code]).toEqual([3, 'STATE_NOT_WRITABLE']);
     expect(failure(result).hint).toContain('XDG_STATE_HOME');
   });
@@ -130,36 +134,34 @@ describe('before there is a cluster', () => {
     expect(failure(result).message).toContain(`Port ${port} of marathon`);
     expect(failure(result).message).toContain(`(process ${process.pid})`);
     expect(place.leftovers()).toEqual([]);
-    expect(await place.json('list')).toEqual([]);
+    expect(await callJson(place, 'list')).toEqual([]);
   });
 
   it('an invalid app in the configuration stops up before anything is started', async () => {
     await writeFile(join(place.folder, 'broken.json'), '{"id":');
     await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\napps: [broken.json]\n');
-    const result = await place.run('up', '--config', 'apps.yml', '--json');
+    const result = await call(place, 'up', '--config', 'apps.yml', '--json');
     expect(result.code).toBe(2);
     expect(failure(result).message).toContain('broken.json is not JSON');
-    expect(await place.json('list')).toEqual([]);
+    expect(await callJson(place, 'list')).toEqual([]);
   });
 
   it('doctor checks the machine', async () => {
-    const { healthy, checks } = await place.json<{ healthy: boolean; checks: { name: string; state: string }[] }>(
-      'doctor',
-    );
+    const { healthy, checks } = await place.json<{ healthy: boolean; checks: { name: string }[] }>('doctor');
     expect(healthy).toBe(true);
     expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['node', 'state', 'disk', 'docker']));
   });
 
   it('generate config writes a configuration that is accepted, once', async () => {
     expect((await place.run('generate', 'config', '-o', 'made.yml')).code).toBe(0);
-    const again = await place.json<{ nodes: unknown[] }>('generate', 'config', '--config', 'made.yml');
+    const again = await callJson<{ nodes: unknown[] }>(place, 'generate', 'config', '--config', 'made.yml');
     expect(again.nodes).toMatchObject([{ ports: 100 }, { ports: 100 }, { ports: 100 }]);
     const yaml = async (runtime: string) =>
-      (await place.start(['generate', 'config'], { DEVCLUSTER_RUNTIME: runtime }).ended).stdout;
+      (await call(withVariables({ DEVCLUSTER_RUNTIME: runtime }), 'generate', 'config')).stdout;
     expect(await yaml('process')).toContain('ports: 100');
     // Docker may have a lower default, which the file would override.
     expect(await yaml('auto')).not.toContain('ports: 100');
-    expect((await place.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
+    expect((await call(place, 'generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
   });
 
   it.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async (shell) => {
@@ -181,7 +183,7 @@ describe('up', () => {
   });
 
   it('a second one changes nothing, and prints the status with --json', async () => {
-    const status = await place.json<StatusDocument>('up', '--no-samples');
+    const status = await callJson<StatusDocument>(place, 'up', '--no-samples');
     expect(status).toMatchObject({
       name: place.cluster,
       state: 'running',
@@ -200,7 +202,7 @@ describe('up', () => {
       expect(services.map(({ ready }) => ready)).toEqual([true, true, true]);
       expect(services.filter(({ leader }) => leader)).toHaveLength(1);
     }
-    expect(await place.json<StatusDocument>('status')).toEqual(status);
+    expect(await callJson<StatusDocument>(place, 'status')).toEqual(status);
   });
 
   it('with --quiet prints only the result', async () => {
@@ -210,27 +212,27 @@ describe('up', () => {
   });
 
   it('with other control nodes is refused, and with more agents adds them', async () => {
-    const refused = await place.run('up', '--nodes', '1', '--json');
+    const refused = await call(place, 'up', '--nodes', '1', '--json');
     expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
-    const grown = await place.json<StatusDocument>('up', '--nodes', '4', '--no-samples');
+    const grown = await callJson<StatusDocument>(place, 'up', '--nodes', '4', '--no-samples');
     expect(grown.nodes).toHaveLength(4);
     expect(grown.nodes[3]?.services.map(({ component }) => component)).toEqual(['mesos-agent', 'mesos-dns']);
     expect(grown.mesos?.agents).toBe(4);
     // The flag still holds for a plain `up`; with another value, the agent is removed.
-    expect((await place.json<StatusDocument>('up', '--no-samples')).nodes).toHaveLength(4);
-    expect((await place.json<StatusDocument>('up', '--nodes', '3', '--no-samples')).nodes).toHaveLength(3);
+    expect((await callJson<StatusDocument>(place, 'up', '--no-samples')).nodes).toHaveLength(4);
+    expect((await callJson<StatusDocument>(place, 'up', '--nodes', '3', '--no-samples')).nodes).toHaveLength(3);
   });
 });
 
 describe('a running cluster', () => {
-  beforeAll(() => place.json('up', '--no-samples'));
+  beforeAll(() => callJson(place, 'up', '--no-samples'));
 
   it('is listed', async () => {
-    expect(await place.json('list')).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
+    expect(await callJson(place, 'list')).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
   });
 
   it('prints its addresses for a shell', async () => {
-    const variables = await place.json<Record<string, string>>('env');
+    const variables = await callJson<Record<string, string>>(place, 'env');
     expect(Object.keys(variables)).toEqual([
       'DEVCLUSTER_NAME',
       'ZK_HOSTS',
@@ -247,23 +249,27 @@ describe('a running cluster', () => {
     expect((await place.run('env', '--shell', 'sh')).stdout).toContain(
       `export MARATHON_URL='${variables.MARATHON_URL}'`,
     );
-    expect((await place.run('env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
+    expect((await call(place, 'env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
   });
 
   it('answers DNS queries', async () => {
-    const { rcode, answers } = await place.json<{ rcode: string; answers: { data: string }[] }>('dns', 'master.mesos');
+    const { rcode, answers } = await callJson<{ rcode: string; answers: { data: string }[] }>(
+      place,
+      'dns',
+      'master.mesos',
+    );
     expect(rcode).toBe('NOERROR');
     // Nodes that share an address have one record together.
-    const { nodes } = await place.json<StatusDocument>('status');
+    const { nodes } = await callJson<StatusDocument>(place, 'status');
     const addresses = new Set(nodes.map(({ address }) => address));
     expect(answers.map(({ data }) => data).sort()).toEqual([...addresses].sort());
-    expect((await place.run('dns', 'nobody.mesos')).code).toBe(5);
-    expect((await place.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
+    expect((await call(place, 'dns', 'nobody.mesos')).code).toBe(5);
+    expect((await call(place, 'dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
   });
 
   it('shows the logs of a service, a node and a component', async () => {
     const lines = async (...args: string[]) =>
-      (await place.run('logs', ...args, '--json')).stdout
+      (await call(place, 'logs', ...args, '--json')).stdout
         .trim()
         .split('\n')
         .map((line) => JSON.parse(line) as { source: string; text: string });
@@ -273,7 +279,7 @@ describe('a running cluster', () => {
     expect(new Set((await lines('zookeeper')).map(({ source }) => source))).toEqual(
       new Set(['node-1/zookeeper', 'node-2/zookeeper', 'node-3/zookeeper']),
     );
-    expect((await place.run('logs', 'node-9')).code).toBe(5);
+    expect((await call(place, 'logs', 'node-9')).code).toBe(5);
     expect((await place.run('logs', '--since', 'whenever')).code).toBe(2);
   });
 
@@ -306,22 +312,24 @@ describe('a running cluster', () => {
   });
 
   it('stops and starts single services and nodes', async () => {
-    expect((await place.run('stop', 'node-2/marathon')).code).toBe(0);
-    const stopped = await place.json<StatusDocument>('status');
+    expect((await call(place, 'stop', 'node-2/marathon')).code).toBe(0);
+    const stopped = await callJson<StatusDocument>(place, 'status');
     expect(stopped.state).toBe('degraded');
     const marathon = stopped.nodes[1]?.services.find(({ component }) => component === 'marathon');
     expect(marathon).toMatchObject({ state: 'stopped', ready: false });
-    expect((await place.json<StatusDocument>('start', 'node-2/marathon')).state).toBe('running');
-    expect((await place.json<StatusDocument>('stop', 'node-3')).nodes[2]?.state).toBe('stopped');
-    expect((await place.json<StatusDocument>('start', 'node-3')).nodes[2]?.state).toBe('running');
-    const unknown = await place.run('stop', 'node-2/maraton', '--json');
+    expect((await callJson<StatusDocument>(place, 'start', 'node-2/marathon')).state).toBe('running');
+    expect((await callJson<StatusDocument>(place, 'stop', 'node-3')).nodes[2]?.state).toBe('stopped');
+    expect((await callJson<StatusDocument>(place, 'start', 'node-3')).nodes[2]?.state).toBe('running');
+    const unknown = await call(place, 'stop', 'node-2/maraton', '--json');
     expect([unknown.code, failure(unknown).hint]).toEqual([5, 'Did you mean node-2/marathon?']);
   });
 
   it('is repaired by up after a node was killed', async () => {
-    const { nodes } = await place.json<StatusDocument>('status');
-    process.kill(nodes[0]!.services[0]!.pid!, 'SIGKILL');
-    const repaired = await place.json<StatusDocument>('up', '--no-samples');
+    const { nodes } = await callJson<StatusDocument>(place, 'status');
+    const pid = nodes[0]!.services[0]!.pid!;
+    process.kill(pid, 'SIGKILL');
+    await expect.poll(() => identify(pid)).toBeUndefined();
+    const repaired = await callJson<StatusDocument>(place, 'up', '--no-samples');
     expect(repaired.state).toBe('running');
   });
 
@@ -329,17 +337,20 @@ describe('a running cluster', () => {
     await writeFile(join(place.folder, 'devcluster.yml'), `name: ${place.cluster}\n`);
     const below = join(place.folder, 'a', 'b');
     await mkdir(below, { recursive: true });
-    const { ended } = place.start(['exec', 'node-1', '--', 'true'], { DEVCLUSTER_NAME: '' });
-    expect((await ended).code).toBe(0);
+    const there = { ...withVariables({ DEVCLUSTER_NAME: '' }), folder: below };
+    expect(await callJson(there, 'status')).toMatchObject({ name: place.cluster, state: 'running' });
   });
 });
 
 describe('two clusters', () => {
   it('run at the same time, and down --all removes both', async () => {
-    const second = await place.json<StatusDocument>('up', '-c', 'second', '--nodes', '1', '--no-samples');
+    const second = await callJson<StatusDocument>(place, 'up', '-c', 'second', '--nodes', '1', '--no-samples');
     expect(second.state).toBe('running');
-    expect((await place.json<StatusDocument>('status')).state).toBe('running');
-    expect((await place.json<{ name: string }[]>('list')).map(({ name }) => name)).toEqual(['second', place.cluster]);
+    expect((await callJson<StatusDocument>(place, 'status')).state).toBe('running');
+    expect((await callJson<{ name: string }[]>(place, 'list')).map(({ name }) => name)).toEqual([
+      'second',
+      place.cluster,
+    ]);
     const { removed } = await place.json<{ removed: string[] }>('down', '--all');
     expect(removed.sort()).toEqual(['second', place.cluster]);
     expect(place.leftovers()).toEqual([]);
@@ -348,23 +359,23 @@ describe('two clusters', () => {
   it('up deploys the apps of the configuration', async () => {
     await writeFile(join(place.folder, 'sleeper.json'), '{"id":"/sleeper","cmd":"sleep 1000","cpus":0.1,"mem":16}');
     await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\nsamples: false\napps: [sleeper.json]\n');
-    const status = await place.json<StatusDocument>('up', '--config', 'apps.yml');
+    const status = await callJson<StatusDocument>(place, 'up', '--config', 'apps.yml');
     expect(status).toMatchObject({ state: 'running', mesos: { tasksRunning: 1 }, marathon: { apps: 1 } });
-    expect((await place.run('down')).code).toBe(0);
+    expect((await call(place, 'down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
   });
 
   it('down --keep-data keeps the apps for the next up', async () => {
-    const first = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+    const first = await callJson<StatusDocument>(place, 'up', '--nodes', '1', '--no-samples');
     const app = { id: '/kept', cmd: 'sleep 1000', instances: 0 };
     const headers = { 'content-type': 'application/json' };
     const url = `${first.endpoints!.marathon}/v2/apps`;
     expect((await fetch(url, { method: 'POST', headers, body: JSON.stringify(app) })).status).toBe(201);
-    expect((await place.run('down', '--keep-data')).code).toBe(0);
-    expect((await place.run('status')).code).toBe(5);
-    const again = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+    expect((await call(place, 'down', '--keep-data')).code).toBe(0);
+    expect((await call(place, 'status')).code).toBe(5);
+    const again = await callJson<StatusDocument>(place, 'up', '--nodes', '1', '--no-samples');
     expect(again.marathon?.apps).toBe(1);
     expect(again.endpoints).toEqual(first.endpoints);
-    expect(await place.json('down')).toEqual({ name: place.cluster, removed: true });
+    expect(await callJson(place, 'down')).toEqual({ name: place.cluster, removed: true });
   });
 });

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { createServer, request, type Server } from 'node:http';
@@ -10,6 +10,7 @@ import { noFileViews } from '../support/file-views.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal, type Terminal, withoutEscapes } from '../support/terminal.ts';
 import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
+import { call } from './in-process.ts';
 
 /** The day's secret: it may be known to the app, and be seen nowhere else. */
 const planted = `pl4nted-${process.pid}-jewel`;
@@ -34,13 +35,14 @@ async function note(result: Promise<Result>): Promise<Result> {
   return { code, stdout, stderr };
 }
 
-/** A command in a pipe, in the project's folder. */
-const run = (...args: string[]) => note(runIn(project, args));
-async function runIn(folder: string, args: readonly string[], input?: string): Promise<Result> {
-  // Commands of a workplace run in its own folder.
-  const script = 'cd "$1"; shift; exec "$@"';
-  const { spawn } = await import('node:child_process');
-  const child = spawn('sh', ['-c', script, 'sh', folder, process.execPath, bin, ...args], {
+/** A command in the project's folder, run in this process. */
+const run = (...args: string[]) => note(call({ ...place, folder: project }, ...args));
+
+/** The same as a process in a pipe. */
+const spawned = (...args: string[]) => note(withInput(undefined, args));
+async function withInput(input: string | undefined, args: readonly string[]): Promise<Result> {
+  const child = spawn(process.execPath, [bin, ...args], {
+    cwd: project,
     env: place.environment as NodeJS.ProcessEnv,
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
@@ -57,11 +59,11 @@ async function runIn(folder: string, args: readonly string[], input?: string): P
   return { code, stdout, stderr };
 }
 
-const json = async <T>(...args: string[]): Promise<T> => {
-  const { code, stdout, stderr } = await run(...args, '--json');
-  if (code !== 0) throw new Error(`devcluster ${args.join(' ')} ended with ${code}\n${stdout}\n${stderr}`);
+function documentOf<T>({ code, stdout, stderr }: Result): T {
+  expect(code, stdout + stderr).toBe(0);
   return JSON.parse(stdout) as T;
-};
+}
+const json = async <T>(...args: string[]) => documentOf<T>(await run(...args, '--json'));
 
 const failure = ({ stdout }: Result) =>
   (JSON.parse(stdout) as { error: { code: string; message: string; hint: string } }).error;
@@ -140,9 +142,9 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     set.type(`${planted}\r`);
     await set.sees("The secret 'DB_PASSWORD' is set.");
     expect(await set.ended).toBe(0);
-    expect((await note(runIn(project, ['secret', 'set', 'PIPED'], `${piped}\n`))).code).toBe(0);
+    expect((await note(withInput(`${piped}\n`, ['secret', 'set', 'PIPED']))).code).toBe(0);
     await write('.env', 'OTHER="x y"\nTOKEN=abc\n');
-    expect(await json('secret', 'import', '.env')).toEqual({ imported: ['OTHER', 'TOKEN'] });
+    expect(documentOf(await spawned('secret', 'import', '.env', '--json'))).toEqual({ imported: ['OTHER', 'TOKEN'] });
     expect(await json('secret', 'list')).toContainEqual(expect.objectContaining({ from: 'devcluster secret' }));
     expect((await json<{ name: string }[]>('secret', 'list')).map(({ name }) => name)).toEqual([
       'DB_PASSWORD',
@@ -150,8 +152,8 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       'PIPED',
       'TOKEN',
     ]);
-    expect((await run('secret', 'remove', 'TOKEN')).code).toBe(0);
-    expect((await run('secret', 'set', 'DB_PASSWORD', planted)).code).toBe(2);
+    expect((await spawned('secret', 'remove', 'TOKEN')).code).toBe(0);
+    expect((await spawned('secret', 'set', 'DB_PASSWORD', planted)).code).toBe(2);
   });
 
   it('a missing secret in the definition is reported with its position', async () => {
@@ -201,7 +203,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     expect(deployed.code, deployed.stderr).toBe(0);
     expect(deployed.stderr).toMatch(/\/shop\/web [0-9a-f]{8} on node-\d: running/);
     expect(await answer()).toContain('second');
-    expect((await run('rollback', 'shop/web', '--to', first.slice(0, 8))).code).toBe(0);
+    expect((await spawned('rollback', 'shop/web', '--to', first.slice(0, 8))).code).toBe(0);
     expect(await answer()).toContain('first');
     const history = (await run('history', '/shop/web')).stdout.split('\n');
     expect(history[1]).toMatch(/^\* +\S+ +[0-9a-f]{7} +.*env\.WORD/);
@@ -238,20 +240,22 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   });
 
   it('logs, exec and open show what is running', async () => {
-    expect((await run('logs', '/shop/web', '--tail', '1')).stdout).toMatch(/^shop_web\.[0-9a-f]{8} {2}serving first/m);
-    const inside = await run('exec', '/shop/web', '--', 'sh', '-c', 'basename "$PWD" >&2; echo "$WORD"; ls keys');
+    expect((await spawned('logs', '/shop/web', '--tail', '1')).stdout).toMatch(
+      /^shop_web\.[0-9a-f]{8} {2}serving first/m,
+    );
+    const inside = await spawned('exec', '/shop/web', '--', 'sh', '-c', 'basename "$PWD" >&2; echo "$WORD"; ls keys');
     expect(inside.stdout).toBe('first\ndb\n');
-    const finds = () => run('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
+    const finds = () => spawned('exec', 'app:/shop/web', '--', 'getent', 'hosts', 'web.shop.marathon.mesos');
     // Mesos-DNS looks for new tasks every second.
     if (!noFileViews) await until(finds, ({ code }) => code === 0);
-    expect((await run('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
+    expect((await spawned('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
     expect((await run('open', '/shop/web')).stdout).toMatch(
       /^http:\/\/(127\.[\d.]+:\d+|web\.shop\..+\.localhost:\d+\/)\n$/,
     );
     await write('crash.json', '{"id":"/crash","cmd":"echo seen $RANDOM; exit 4","cpus":0.1,"mem":16}');
     await run('deploy', 'crash.json', '--no-wait');
     await until(
-      () => run('logs', 'app:/crash'),
+      () => spawned('logs', 'app:/crash'),
       ({ stdout }) => stdout.includes('seen'),
     );
     await run('remove', '/crash', '--force');
@@ -287,12 +291,12 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     const url = `http://0.0.0.0:${gate.port}`;
     const unauthorised = await run('apps', '--target', url, '--json');
     expect([unauthorised.code, failure(unauthorised).code]).toEqual([3, 'MARATHON_REFUSED']);
-    const silent = await run('target', 'add', 'shared', url, '--user', 'anna', '--json');
+    const silent = await spawned('target', 'add', 'shared', url, '--user', 'anna', '--json');
     expect([silent.code, failure(silent).code]).toEqual([2, 'NOTHING_GIVEN']);
-    const add = await note(runIn(project, ['target', 'add', 'shared', url, '--user', 'anna'], 'op3n\n'));
+    const add = await note(withInput('op3n\n', ['target', 'add', 'shared', url, '--user', 'anna']));
     expect([add.code, add.stderr]).toEqual([0, '']);
     expect(await json('target', 'list')).toMatchObject([{ name: 'shared', url, auth: 'user anna', current: false }]);
-    expect((await run('apps', '--target', 'shared')).stdout).toContain('/shop/web');
+    expect((await spawned('apps', '--target', 'shared')).stdout).toContain('/shop/web');
     const refused = await run('scale', '/shop/web', '1', '--target', 'shared', '--json');
     expect([refused.code, failure(refused).code]).toEqual([2, 'NEEDS_CONSENT']);
     const asked = terminal(['scale', '/shop/web', '3', '--target', 'shared']);
@@ -300,8 +304,8 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     asked.type('y\r');
     await asked.sees('deployed: /shop/web');
     expect(await asked.ended).toBe(0);
-    expect((await run('target', 'use', 'shared')).code).toBe(0);
-    expect((await run('scale', '/shop/web', '1', '--yes')).stderr).toContain(`on shared (${url})`);
+    expect((await spawned('target', 'use', 'shared')).code).toBe(0);
+    expect((await spawned('scale', '/shop/web', '1', '--yes')).stderr).toContain(`on shared (${url})`);
     expect((await run('target', 'use', 'local')).code).toBe(0);
     gate.close();
     const unreachable = await run('apps', '--target', 'shared');
@@ -332,7 +336,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   it('completion, Ansible, support bundles and onboarding describe the cluster', async () => {
     // Completion doesn't wait for a busy Marathon.
     let names: string[] = [];
-    while (!names.includes('/shop/web')) names = (await run('completion', '--names', 'exec')).stdout.split('\n');
+    while (!names.includes('/shop/web')) names = (await spawned('completion', '--names', 'exec')).stdout.split('\n');
     expect(names).toEqual(expect.arrayContaining(['node-1', 'node-2', 'node-3']));
     const inventory = await json<{ all: { hosts: object; children: Record<string, { hosts: object }> } }>(
       'generate',
@@ -345,7 +349,9 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       expect.arrayContaining(['status.json', 'record.json', 'logs/node-1.log', 'marathon/apps.json']),
     );
     execFileSync('tar', ['-xzf', 'bundle.tgz'], { cwd: project });
-    const onboard = await json<{ ok: boolean; steps: { step: string; state: string }[] }>('onboard', '--yes');
+    const onboard = documentOf<{ steps: { step: string; state: string }[] }>(
+      await spawned('onboard', '--yes', '--json'),
+    );
     expect(onboard.steps.map(({ step, state }) => [step, state])).toEqual([
       ['doctor', 'done'],
       ['init', 'skipped'],

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { until } from '../support/eventually.ts';
 import { noSmallDisk, openSmallDisk, type SmallDisk } from '../support/small-disk.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 
@@ -27,8 +28,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
   /** Frees the disk, and expects that the same node processes recover without any command. */
   async function expectRecovery() {
     disk.free();
-    await expect.poll(async () => (await status()).state, slowly).toBe('running');
-    const after = await status();
+    const after = await until(status, ({ state }) => state === 'running');
     expect(pidsOf(after)).toEqual(pidsOf(before));
     expect(after).not.toHaveProperty('fullDisk');
   }

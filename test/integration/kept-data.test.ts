@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 import { observe } from './observe.ts';
 
 let place: Workplace;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  const up = await place.run('up', '--no-samples');
-  expect(up.code, up.stderr).toBe(0);
+  await callJson(place, 'up', '--no-samples');
 });
 afterAll(() => place.close());
 
@@ -28,23 +28,24 @@ it('an app that is changed while its node is away has its data when the node is 
   // A new master would give the agents time to come back before it calls one unreachable.
   const constraints = [['node', 'UNLIKE', await observe(place).leader('mesos-master')]];
   await writeFile(join(place.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
-  const deployed = await place.run('deploy', 'keeper.json');
+  const deployed = await call(place, 'deploy', 'keeper.json');
   expect(deployed.code, deployed.stderr).toBe(0);
-  const apps = () => place.json<{ tasks: { node: string; state: string }[] }[]>('apps');
+  const apps = () => place.query<{ tasks: { node: string; state: string }[] }[]>('apps');
   const [before] = await apps();
   const home = before!.tasks[0]!.node;
-  expect((await place.run('node', 'kill', home)).code).toBe(0);
+  expect((await call(place, 'node', 'kill', home)).code).toBe(0);
   await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
 
   const restart = await place.run('restart-app', '/data/keeper', '--timeout', '3');
   const why = `/data/keeper: its data is on ${home}, which is down: `;
   expect([restart.code, restart.stderr]).toEqual([7, expect.stringContaining(why)]);
   await writeFile(join(place.folder, 'other.json'), JSON.stringify({ ...keeper, constraints, env: { COLOR: 'red' } }));
-  const rolledBack = await place.run('deploy', 'other.json', '--rollback', '--timeout', '3');
+  const rolledBack = await call(place, 'deploy', 'other.json', '--rollback', '--timeout', '3');
   const restored = `What ran before is restored, but waits. ${why}`;
   expect([rolledBack.code, rolledBack.stderr]).toEqual([7, expect.stringContaining(restored)]);
-  for (const command of ['apps', 'status']) expect((await place.run(command)).stdout).toContain(why);
-  expect((await place.run('start', home)).code).toBe(0);
+  for (const command of ['apps', 'status']) expect((await call(place, command)).stdout).toContain(why);
+  expect((await call(place, 'start', home)).code).toBe(0);
+  await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_RUNNING');
   const output = await until(
     () => place.run('logs', '/data/keeper'),
     ({ stdout }) => stdout.includes('  2'),
@@ -55,23 +56,24 @@ it('an app that is changed while its node is away has its data when the node is 
 it('an app with data on three nodes goes on with two of them, and has the third one back with its data', async () => {
   const trio = { ...keeper, id: '/data/trio', instances: 3, constraints: [['hostname', 'UNIQUE']] };
   await writeFile(join(place.folder, 'trio.json'), JSON.stringify(trio));
-  const deployed = await place.run('deploy', 'trio.json');
+  const deployed = await call(place, 'deploy', 'trio.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const leader = await observe(place).leader('mesos-master');
   const lost = ['node-1', 'node-2', 'node-3'].find((name) => name !== leader)!;
-  expect((await place.run('node', 'kill', lost)).code).toBe(0);
+  expect((await call(place, 'node', 'kill', lost)).code).toBe(0);
   const states = async () => {
-    const apps = await place.json<{ id: string; tasks: { state: string }[] }[]>('apps');
+    const apps = await place.query<{ id: string; tasks: { state: string }[] }[]>('apps');
     return apps.find(({ id }) => id === trio.id)!.tasks.map(({ state }) => state);
   };
   await until(states, (all) => all.includes('TASK_UNREACHABLE'));
 
-  expect(await place.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
-  const back = await place.run('scale', trio.id, '3', '--timeout', '5');
+  expect(await call(place, 'scale', trio.id, '0')).toMatchObject({ code: 0 });
+  const back = await call(place, 'scale', trio.id, '3', '--timeout', '5');
   expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
   expect((await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
 
-  expect((await place.run('start', lost)).code).toBe(0);
+  expect((await call(place, 'start', lost)).code).toBe(0);
+  await until(states, (all) => all.filter((state) => state === 'TASK_RUNNING').length === 3);
   const output = await until(
     () => place.run('logs', trio.id),
     ({ stdout }) => (stdout.match(/ {2}2$/gm) ?? []).length === 3,
@@ -88,16 +90,16 @@ it('`up` without the node that has the data of an app says so, and with it has t
     const constraints = [['node', 'LIKE', 'node-2']];
     await writeFile(join(own.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
     await configure(first, { name: 'node-2' });
-    expect(await own.run('up')).toMatchObject({ code: 0 });
+    expect(await call(own, 'up')).toMatchObject({ code: 0 });
 
     // A new node must not get the places of the old one.
     await configure(first, { name: 'node-3' });
-    const without = await own.run('up');
+    const without = await call(own, 'up');
     expect(without).toMatchObject({ code: 7, stderr: expect.stringMatching(/node-2 left .* data of \/data\/keeper,/) });
     expect(without.stderr).toMatch(/\/data\/keeper: its data is on \S+, which has left the cluster/);
 
     await configure(first, { name: 'node-2' });
-    expect(await own.run('up')).toMatchObject({ code: 0 });
+    expect(await call(own, 'up')).toMatchObject({ code: 0 });
     expect((await own.run('logs', keeper.id)).stdout).toMatch(/ {2}1\n.* {2}2$/m);
   } finally {
     await own.close();
@@ -118,10 +120,9 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
 
     await write('devcluster.yml', { nodes: 1, samples: false, apps: ['waits.json'] });
     const { child, ended } = own.start(['up']);
-    await until(
-      () => own.run('apps'),
-      ({ stdout }) => stdout.includes('/waits'),
-    );
+    let said = '';
+    child.stderr?.on('data', (text) => (said += text));
+    await expect.poll(() => said).toMatch(/\/waits.*waits:/);
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
     expect(own.leftovers()).toEqual([]);

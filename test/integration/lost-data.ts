@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import type { Result, Workplace } from './devcluster.ts';
+import { call } from './in-process.ts';
 
 /** The ways to lose a PostgreSQL's data by mistake, for clusters of processes and in Docker. */
 
@@ -20,7 +21,7 @@ export async function follow(place: Workplace, { stdout, stderr }: Result, comma
   );
   const found = commands.find((words) => command.test(words));
   expect(found, `${stdout}${stderr}`).toBeDefined();
-  const result = await place.run(...found!.split(' '));
+  const result = await call(place, ...found!.split(' '));
   expect(result.code, result.stderr).toBe(0);
   return result;
 }
@@ -49,13 +50,14 @@ function database({ prepare, container }: Setting, node: string) {
 
 /** The tests share one database, whose row each of them has to bring back. The cluster needs two nodes. */
 export function testLostData(setting: Setting): void {
-  const run = (...args: string[]) => setting.place().run(...args);
+  const run = (...args: string[]) => call(setting.place(), ...args);
   const write = (name: string, value: object) => writeFile(join(setting.place().folder, name), JSON.stringify(value));
   const group = (...apps: object[]) => write('gr.json', { id: '/gr', apps });
   const db = (node = 'node-1') => database(setting, node);
   const sql = (query: string) => {
     const psql = `${postgres}/psql -h $HOST -p $PORT0 -U test -At postgres -c`;
-    return run('exec', '/gr/db', '--', 'sh', '-c', `until ${psql} ''; do sleep 0.2; done; ${psql} "${query}"`);
+    const script = `until ${psql} ''; do sleep 0.2; done; ${psql} "${query}"`;
+    return setting.place().run('exec', '/gr/db', '--', 'sh', '-c', script);
   };
   const seesRows = async () => expect((await sql('select * from notes')).stdout).toBe('precious\n');
   const restores = async (said: Result) => {
@@ -73,14 +75,14 @@ export function testLostData(setting: Setting): void {
     await setting.place().json('up');
     await sql("create table notes as select 'precious'");
     await group(web);
-    const dropped = await run('up');
+    const dropped = await setting.place().run('up');
     expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
     await restores(dropped);
   });
 
   test('`deploy --rollback` restores the data by itself', async () => {
     await group({ ...web, cmd: 'exit 1', backoffSeconds: 0 });
-    const failed = await run('deploy', '--rollback', 'gr.json');
+    const failed = await setting.place().run('deploy', '--rollback', 'gr.json');
     expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
     await seesRows();
   });

@@ -35,10 +35,11 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
       'fe80::53%lo': '192.0.2.6',
     });
     place = await createWorkplace({ prefix: network.prefix });
-    await place.json('up');
-    const app = join(place.folder, 'idle.json');
-    writeFileSync(app, JSON.stringify({ id: '/idle', cmd: 'sleep 3600', cpus: 0.01, mem: 16 }));
-    await place.json('deploy', app);
+    const app = { id: '/idle', cmd: 'sleep 3600', cpus: 0.01, mem: 16 };
+    writeFileSync(join(place.folder, 'idle.json'), JSON.stringify(app));
+    const config = join(place.folder, 'devcluster.yml');
+    writeFileSync(config, 'samples: false\napps: [idle.json]\n');
+    await place.json('up', '--config', config);
     withoutFile = await inTask('getent hosts leader.mesos');
   });
 

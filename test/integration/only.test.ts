@@ -3,6 +3,7 @@ import type { StatusDocument } from '../../src/cluster/status.ts';
 import { startCluster } from '../../src/fixture/index.ts';
 import { withZooKeeper } from '../../src/fixture/reset/state.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 let place: Workplace;
 beforeAll(async () => {
@@ -15,20 +16,20 @@ describe('a cluster of ZooKeeper alone', () => {
     const up = await place.run('up', '--only', 'zookeeper');
     expect(up.code, up.stderr).toBe(0);
     expect(up.stderr).toContain('no sample apps: the cluster has no Marathon');
-    const { state, nodes, endpoints } = await place.json<StatusDocument>('status');
+    const { state, nodes, endpoints } = await callJson<StatusDocument>(place, 'status');
     expect(state).toBe('running');
     expect(nodes.map(({ services }) => services.map(({ component }) => component))).toEqual(
       Array(3).fill(['zookeeper']),
     );
-    expect(await place.json('env')).toEqual({ DEVCLUSTER_NAME: place.cluster, ZK_HOSTS: endpoints?.zookeeper });
-    const apps = await place.run('apps');
+    expect(await callJson(place, 'env')).toEqual({ DEVCLUSTER_NAME: place.cluster, ZK_HOSTS: endpoints?.zookeeper });
+    const apps = await call(place, 'apps');
     expect([apps.code, apps.stderr]).toEqual([3, expect.stringContaining('is not part of this cluster')]);
-    expect((await place.run('stop')).code).toBe(0);
-    expect((await place.run('start')).code).toBe(0);
+    expect((await call(place, 'stop')).code).toBe(0);
+    expect((await call(place, 'start')).code).toBe(0);
   });
 
   it('is refused if a component that needs others is added', async () => {
-    const { code, stderr } = await place.run('up', '-c', 'other', '--only', 'zookeeper', '--only', 'marathon');
+    const { code, stderr } = await call(place, 'up', '-c', 'other', '--only', 'zookeeper', '--only', 'marathon');
     expect([code, stderr]).toEqual([2, expect.stringContaining('marathon needs mesos-master, which is left out')]);
   });
 

@@ -36,10 +36,11 @@ interface Listed {
 test('an update renews the nodes while their tasks keep running, and the older version leaves them alone', async () => {
   const older = await olderDevcluster();
   await older('up');
-  const tasks = async () => (await place.json<Listed[]>('apps')).flatMap((app) => app.tasks.map(({ id }) => id)).sort();
+  const tasks = async () =>
+    (await place.query<Listed[]>('apps')).flatMap((app) => app.tasks.map(({ id }) => id)).sort();
   const before = await tasks();
   const warnings = async () =>
-    (await place.json<{ nodes: { warning?: string }[] }>('status')).nodes.map(({ warning }) => warning ?? '');
+    (await place.query<{ nodes: { warning?: string }[] }>('status')).nodes.map(({ warning }) => warning ?? '');
   for (const warning of await warnings()) expect(warning).toContain('it runs devcluster 0.0.9');
 
   expect((await place.run('up')).stdout).toContain('is ready (changed)');

@@ -1,10 +1,12 @@
 import { execFile } from 'node:child_process';
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { launch, program } from '../support/chromium.mjs';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
+import { observe } from './observe.ts';
 
 /** A cluster that is full or lacks nodes: messages name the cause, and the commands in their hints help. */
 
@@ -13,7 +15,7 @@ const soon = { timeout: 30_000, interval: 500 };
 
 beforeAll(async () => {
   place = await createWorkplace();
-  await place.json('up', '--no-samples');
+  await callJson(place, 'up', '--no-samples');
 });
 afterAll(() => place.close());
 
@@ -38,22 +40,22 @@ interface Listed {
   id: string;
   tasks: { id: string; node: string; state: string }[];
 }
-const tasksOf = async (app: string) => (await place.json<Listed[]>('apps')).find(({ id }) => id === app)?.tasks ?? [];
+const tasksOf = async (app: string) => (await place.query<Listed[]>('apps')).find(({ id }) => id === app)?.tasks ?? [];
 
 it('a full cluster says so, and scaling down keeps an instance that runs', async () => {
-  await place.json('deploy', await define('s.json', { id: '/s', cpus: 4 }));
+  await callJson(place, 'deploy', await define('s.json', { id: '/s', cpus: 4 }));
   const [first] = await tasksOf('/s');
-  await place.run('scale', '/s', '60', '--timeout', '1');
-  await expect.poll(async () => (await place.run('up')).stdout, soon).toContain('/s: waits: no node has 4 cpus free');
+  await call(place, 'scale', '/s', '60', '--timeout', '1');
+  await expect.poll(async () => (await call(place, 'up')).stdout, soon).toContain('/s: waits: no node has 4 cpus free');
 
   const other = await define('other.json', { id: '/team/other', role: 'team', cpus: 4 });
-  const refused = await place.run('deploy', other, '--timeout', '2');
+  const refused = await call(place, 'deploy', other, '--timeout', '2');
   expect(refused.stderr).toMatch(/\/team\/other: waits: .*4 cpus.* free/);
 
-  await place.json('scale', '/s', '1');
+  await callJson(place, 'scale', '/s', '1');
   expect(await tasksOf('/s')).toMatchObject([{ id: first!.id, state: 'TASK_RUNNING' }]);
-  await place.json('remove', '/team/other');
-  await place.json('remove', '/s');
+  await callJson(place, 'remove', '/team/other');
+  await callJson(place, 'remove', '/s');
 });
 
 it('a job that lacks the files of the folder is told how to get them', async () => {
@@ -82,32 +84,38 @@ it('env names the variable of an entry whose node is down', async () => {
     healthChecks: [{ protocol: 'COMMAND', command: { value: 'true' }, intervalSeconds: 1 }],
     container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
   });
-  await place.json('deploy', db);
+  await callJson(place, 'deploy', db);
   const [{ node } = { node: '' }] = await tasksOf('/catalog/db');
-  await place.json('stop', `${node}/mesos-agent`);
-  await expect.poll(async () => (await place.run('apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
-  const { stdout, stderr } = await place.run('env');
+  await callJson(place, 'stop', `${node}/mesos-agent`);
+  await expect.poll(async () => (await call(place, 'apps')).stdout, soon).toMatch(/\/catalog\/db +0\/1 +0 healthy/);
+  const { stdout, stderr } = await call(place, 'env');
   expect(stdout).not.toContain('DB_URL');
   expect(stderr).toContain(`DB_URL is left out. /catalog/db: its data is on ${node}`);
   expect((await follow(stderr)).code).toBe(0);
-  await expect.poll(async () => (await place.run('env')).stdout, soon).toContain('DB_URL=');
+  await expect.poll(async () => (await call(place, 'env')).stdout, soon).toContain('DB_URL=');
+  await callJson(place, 'remove', '/catalog/db');
 });
 
 it('without a quorum, commands say which nodes are down', async () => {
   const app = await define('late.json', { id: '/late', cpus: 0.1 });
-  for (const node of ['node-2', 'node-3']) await place.json('node', 'kill', node);
+  for (const node of ['node-2', 'node-3']) await callJson(place, 'node', 'kill', node);
+  // A leading Marathon answers until it notices that ZooKeeper has no quorum.
+  await observe(place).statusUntil(({ nodes }) => !nodes[0]!.services.some(({ leader }) => leader));
   const cause = '2 of 3 nodes are down: node-2 (failed) and node-3 (failed). ZooKeeper has no quorum';
-  const [apps, deploy, status, env] = await Promise.all(
-    [['apps'], ['deploy', app], ['status'], ['env']].map((args) => place.run(...args)),
-  );
-  for (const failed of [apps!, deploy!]) {
+  const [apps, deploy, status, env] = await Promise.all([
+    place.run('apps'),
+    place.run('deploy', app),
+    call(place, 'status'),
+    call(place, 'env'),
+  ]);
+  for (const failed of [apps, deploy]) {
     expect(failed.stderr).toContain(cause);
     expect(failed.stderr).not.toMatch(/ECONNREFUSED|: 50[23] /);
   }
-  expect(status!.stdout).toContain(cause);
-  expect(env!.stderr).toContain(cause);
-  expect((await follow(apps!.stderr)).code).toBe(0);
-  await place.json('deploy', app);
+  expect(status.stdout).toContain(cause);
+  expect(env.stderr).toContain(cause);
+  expect((await follow(apps.stderr)).code).toBe(0);
+  await callJson(place, 'deploy', app);
 });
 
 it.skipIf(
@@ -116,16 +124,16 @@ it.skipIf(
   const browser = await launch(program);
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1100, height: 500 } });
-  const { nodes } = await place.json<{ nodes: { services: { component: string; url: string }[] }[] }>('status');
+  const { nodes } = await callJson<{ nodes: { services: { component: string; url: string }[] }[] }>(place, 'status');
   const { url } = nodes[0]!.services.find(({ component }) => component === 'console')!;
   const bar = page.getByRole('region', { name: 'Outage' });
   await page.goto(url);
   await page.getByText('running on 3 nodes').waitFor();
-  await place.json('node', 'kill', 'node-3');
+  await callJson(place, 'node', 'kill', 'node-3');
   await page.getByText('running on 2 of 3 nodes').waitFor();
   expect(await bar.textContent()).toContain('1 of 3 nodes is down: node-3');
 
-  await place.json('node', 'kill', 'node-2');
+  await callJson(place, 'node', 'kill', 'node-2');
   for (const route of ['apps', 'deployments', 'nodes', 'frameworks']) {
     await page.goto(`${url}/#/${route}`);
     await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
@@ -133,17 +141,7 @@ it.skipIf(
   expect((await follow(`\`${await bar.locator('code').textContent()}\``)).code).toBe(0);
   await bar.waitFor({ state: 'detached' });
 
-  await place.json('stop', 'mesos-agent');
+  await callJson(place, 'stop', 'mesos-agent');
   await bar.getByText('No Mesos agent runs').waitFor();
-  await place.json('start');
-});
-
-it('list says that data is kept, and a question without a terminal that it has none', async ({ onTestFinished }) => {
-  const other = await createWorkplace();
-  onTestFinished(() => other.close());
-  await other.json('up', '--no-samples', '--nodes', '1');
-  await other.json('down', '--keep-data');
-  expect((await other.run('list')).stdout).toContain('absent, data kept');
-  await rm(join(other.stateHome, 'devcluster', other.cluster, 'cluster.json'));
-  expect((await other.run('prune')).stderr).toMatch(/\nCan't ask without a terminal: Remove it\?\n/);
+  await callJson(place, 'start');
 });

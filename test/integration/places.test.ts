@@ -40,9 +40,9 @@ async function workplace(options: { uid?: number } = {}, addresses?: string): Pr
 async function up(place: Workplace): Promise<{ status: Status; apps: App[]; said: string }> {
   const result = await place.run('up');
   expect(result.code, result.stderr).toBe(0);
-  const status = await place.json<Status>('status');
+  const status = await place.query<Status>('status');
   expect(status.state).toBe('running');
-  const apps = await place.json<App[]>('apps');
+  const apps = await place.query<App[]>('apps');
   for (const id of ['/samples/hello', '/samples/shop/web'])
     expect(apps.find((app) => app.id === id)?.tasksHealthy, id).toBeGreaterThan(0);
   for (const { id, tasks } of apps)
@@ -93,7 +93,7 @@ describe('nodes that share 127.0.0.1', () => {
     }
 
     await expectNothingLeft(shared);
-    expect((await own.json<Status>('status')).state).toBe('running');
+    expect((await own.query<Status>('status')).state).toBe('running');
     await expectNothingLeft(own);
   });
 });

@@ -10,6 +10,7 @@ import { httpCall, httpJson } from '../../src/support/http-client.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 let folder: string;
 /** A copy of the package, whose hosts have an unhandled error on SIGUSR2. */
@@ -26,7 +27,6 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-const statusOf = async (place: Workplace) => JSON.parse((await place.run('status', '--json')).stdout) as StatusDocument;
 const pidOf = ({ nodes }: StatusDocument, index: number) => nodes[index]!.services[0]!.pid!;
 
 const canMount = process.getuid?.() === 0 && spawnSync('unshare', ['-m', 'true']).status === 0;
@@ -48,13 +48,13 @@ it.skipIf(noMounts)('a node that crashes on a full disk comes back, and is found
     spawnSync('sh', ['-c', 'cat /dev/zero > zeros; i=0; while true > $i; do i=$((i+1)); done'], { cwd: full });
     process.kill(pidOf(before, 0), 'SIGUSR2');
     const { nodes } = await until(
-      () => statusOf(place),
+      () => place.json<StatusDocument>('status'),
       ({ nodes }) => nodes[0]?.failure !== undefined,
     );
     expect(nodes[0]).toMatchObject({ state: 'running', failure: { restart: 'done', error: 'a bug' } });
     await rm(full, { recursive: true });
     await until(
-      () => statusOf(place),
+      () => place.json<StatusDocument>('status'),
       ({ state }) => state === 'running',
     );
   } finally {
@@ -70,8 +70,9 @@ describe('a cluster with the samples', () => {
   });
   afterAll(() => place.close());
 
-  const ask = async <T>(path: string) =>
-    (await httpJson<T>(`${(await statusOf(place)).endpoints?.marathon}${path}`)).json!;
+  // Commands that start nodes are processes of the copy.
+  const status = () => callJson<StatusDocument>(place, 'status');
+  const ask = async <T>(path: string) => (await httpJson<T>(`${(await status()).endpoints?.marathon}${path}`)).json!;
   const tasks = async () => (await ask<{ tasks: { id: string }[] }>('/v2/tasks')).tasks.map(({ id }) => id).sort();
   const pidFile = (node: string) => join(place.stateHome, 'devcluster', place.cluster, 'nodes', node, 'pid');
   const recordOf = async (node: string) => JSON.parse(await readFile(pidFile(node), 'utf8')) as HostRecord;
@@ -79,20 +80,14 @@ describe('a cluster with the samples', () => {
 
   it('shows why a node has ended', async () => {
     process.kill((await recordOf('node-2')).pid, 'SIGUSR2');
-    const back = await until(
-      () => statusOf(place),
-      ({ state, nodes }) => state === 'running' && nodes[1]?.failure !== undefined,
-    );
-    expect((await place.run('status')).stdout).toMatch(
+    const back = await until(status, ({ state, nodes }) => state === 'running' && nodes[1]?.failure !== undefined);
+    expect((await call(place, 'status')).stdout).toMatch(
       /! node-2: it crashed at \S+ and was restarted: a bug\n {2}See `\S+ logs node-2`\./,
     );
     expect(await place.takeUncaught()).toEqual([expect.stringContaining('unhandled error: Error: a bug')]);
 
     process.kill(pidOf(back, 1), 'SIGKILL');
-    const down = await until(
-      () => statusOf(place),
-      ({ nodes }) => nodes[1]?.state === 'failed',
-    );
+    const down = await until(status, ({ nodes }) => nodes[1]?.state === 'failed');
     expect(down.nodes[1]?.failure).toMatchObject({ cause: 'unknown', restart: 'none' });
     const started = await place.json<StatusDocument>('start', 'node-2');
     expect(started.nodes[1]).not.toHaveProperty('failure');
@@ -101,7 +96,7 @@ describe('a cluster with the samples', () => {
   it('opens control sockets again that were removed', async () => {
     const before = await Promise.all(nodes.map(recordOf));
     for (const { controlSocket } of before) await rm(controlSocket);
-    await place.json('restart', 'node-1/marathon');
+    await callJson(place, 'restart', 'node-1/marathon');
     expect(await Promise.all(nodes.map(recordOf))).toEqual(before);
   });
 
@@ -116,16 +111,16 @@ describe('a cluster with the samples', () => {
       const { error } = JSON.parse((await place.run(...command.split(' '), '--json')).stdout);
       expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
     }
-    expect((await place.run('status')).stdout).toContain('node-1: its control socket is gone');
+    expect((await call(place, 'status')).stdout).toContain('node-1: its control socket is gone');
     await place.json('up');
-    await place.json('restart', 'node-1/marathon');
+    await callJson(place, 'restart', 'node-1/marathon');
     expect(await tasks()).toEqual(before);
   });
 
   it('is repaired by `up` after the installation was moved', async () => {
     await rename(installed, `${installed}-moved`);
     installed = `${installed}-moved`;
-    const before = await statusOf(place);
+    const before = await place.json<StatusDocument>('status');
     expect(before.nodes[0]?.warning).toMatch(/was moved or removed; `\S+ up` repairs that/);
     const page = () => httpCall(`${before.endpoints?.console}/`);
     expect((await page()).body.toString()).toContain('was moved or removed');

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call } from './in-process.ts';
 
 interface Status {
   state: string;
@@ -97,7 +98,7 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('prints the environment for scripts', async () => {
-    const { stdout } = await place.run('env');
+    const { stdout } = await call(place, 'env');
     for (const name of [
       'DEVCLUSTER_NAME',
       'MARATHON_URL',
@@ -111,9 +112,9 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('a second up changes nothing', async () => {
-    const before = (await place.json<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid));
-    expect((await place.run('up')).code).toBe(0);
-    expect((await place.json<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid))).toEqual(
+    const before = (await place.query<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid));
+    expect((await call(place, 'up')).code).toBe(0);
+    expect((await place.query<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid))).toEqual(
       before,
     );
   });
@@ -130,8 +131,8 @@ describe('up, with the sample apps, and down', () => {
     for (const address of [...ports, ...tasks]) expect(await answers(address), JSON.stringify(address)).toBe(false);
     const folder = `${place.stateHome}/devcluster`;
     expect(existsSync(folder) ? (await readdir(folder)).filter((name) => name === place.cluster) : []).toEqual([]);
-    expect((await place.run('down')).code).toBe(0);
-    const absent = await place.run('status', '--json');
+    expect((await call(place, 'down')).code).toBe(0);
+    const absent = await call(place, 'status', '--json');
     expect([absent.code, JSON.parse(absent.stdout).state]).toEqual([5, 'absent']);
   });
 });

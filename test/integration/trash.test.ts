@@ -12,6 +12,7 @@ import { restoreApp } from '../../src/operations/trash/restore.ts';
 import { silentProgress } from '../../src/support/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
 
 let place: Workplace;
@@ -36,7 +37,7 @@ describe('other data', () => {
   const config = { samples: false, nodes: [{ control: true }, { control: false }] };
   beforeAll(async () => {
     await write('devcluster.yml', config);
-    await place.json('up');
+    await callJson(place, 'up');
   });
 
   /** Writes a word of its own into both of its volumes, unless they have one. */
@@ -100,15 +101,15 @@ describe('other data', () => {
 
   test('a restore of several instances and volumes to another node survives an interrupt after every change', async () => {
     await write('pod.json', pod('node-1'));
-    await place.json('deploy', 'pod.json');
+    await callJson(place, 'deploy', 'pod.json');
     const words = await wordsOn(0);
-    await place.json('remove', '/pods/pair');
+    await callJson(place, 'remove', '/pods/pair');
     await write('pod.json', pod('node-2'));
-    await place.json('deploy', 'pod.json');
-    expect((await place.run('trash', 'empty', '')).code).toBe(2);
+    await callJson(place, 'deploy', 'pod.json');
+    expect((await call(place, 'trash', 'empty', '')).code).toBe(2);
     let changes = 1;
     for (; changes <= 4; changes++) await restoreUntil(changes);
-    expect((await place.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
+    expect((await call(place, 'trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
     expect(await wordsOn(1)).toEqual(words);
@@ -119,15 +120,15 @@ describe('other data', () => {
 
   test('data on a node that is down stays in the trash, also through `down --keep-data`, until it is restored', async () => {
     const words = await wordsOn(1);
-    await place.json('remove', '/pods');
-    await place.json('trash');
-    await place.json('node', 'kill', 'node-2');
-    const refused = await place.run('trash', 'restore', '/pods/pair');
+    await callJson(place, 'remove', '/pods');
+    await callJson(place, 'trash');
+    await callJson(place, 'node', 'kill', 'node-2');
+    const refused = await call(place, 'trash', 'restore', '/pods/pair');
     expect([refused.code, refused.stderr]).toEqual([3, expect.stringContaining('needs node-2')]);
     await write('devcluster.yml', { ...config, components: { console: false } });
-    await follow(place, await place.run('up'), /^down --keep-data/);
+    await follow(place, await call(place, 'up'), /^down --keep-data/);
     await follow(place, refused, /^up$/);
-    await place.json('trash', 'restore', '/pods/pair');
+    await callJson(place, 'trash', 'restore', '/pods/pair');
     expect(await wordsOn(1)).toEqual(words);
   });
 
@@ -136,9 +137,9 @@ describe('other data', () => {
     const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
     const entry = { id: 'notes', role: 'catalog', mem: 16, backoffSeconds: 0, container: { type: 'MESOS', volumes } };
     await write('notes/marathon.json', { ...entry, cmd: 'echo row >> data/rows; exec sleep 100000' });
-    await place.json('catalog', 'add', './notes');
+    await callJson(place, 'catalog', 'add', './notes');
     await write('notes/marathon.json', { ...entry, cmd: 'exit 1' });
-    const failed = await place.run('catalog', 'add', './notes');
+    const failed = await call(place, 'catalog', 'add', './notes');
     expect(failed.stderr).not.toContain('remove');
     await follow(place, failed, /^rollback/);
     expect((await place.run('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
@@ -158,22 +159,22 @@ describe('other data', () => {
     await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, cmd, container });
     git('init', '-q');
     await commit(1);
-    await place.json('deploy', 'site/marathon.json');
-    await place.json('remove', '/site/app');
+    await callJson(place, 'deploy', 'site/marathon.json');
+    await callJson(place, 'remove', '/site/app');
     await commit(2);
-    expect((await place.run('trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
+    expect((await call(place, 'trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
     const { labels } = await (await open(new AbortController().signal)).destination.marathon.app('/site/app');
     expect(Object.values(labels ?? {}).join()).toContain(git('rev-parse', 'HEAD').toString().slice(0, 7));
   });
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
-    await place.json('remove', '/pods');
-    await place.json('trash');
-    await place.json('node', 'kill', 'node-2');
-    expect((await place.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
+    await callJson(place, 'remove', '/pods');
+    await callJson(place, 'trash');
+    await callJson(place, 'node', 'kill', 'node-2');
+    expect((await call(place, 'trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
     expect((await place.run('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
     for (const { site } of nodes) expect(await readdir(join(site.dataDir, 'mesos-agent/trash'))).toEqual([]);
-    expect((await place.run('down')).stdout).toContain('Its data is deleted.');
+    expect((await call(place, 'down')).stdout).toContain('Its data is deleted.');
   });
 });

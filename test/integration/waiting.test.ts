@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createWorkplace, type Result, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 import { observe } from './observe.ts';
 
 /** Commands that wait, while something happens to their cluster. */
@@ -10,8 +11,7 @@ let place: Workplace;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  const up = await place.run('up', '--no-samples');
-  expect(up.code, up.stderr).toBe(0);
+  await callJson(place, 'up', '--no-samples');
 });
 afterAll(() => place.close());
 
@@ -49,18 +49,19 @@ it('a deployment is done although the Marathon that led hangs', async () => {
   expect(result.code, result.stderr).toBe(0);
   expect((await place.run('node', 'resume', leading)).code).toBe(0);
   await observe(place).statusUntil(({ state }) => state === 'running');
+  await callJson(place, 'remove', '/patient');
 });
 
 it('a job goes on when agents restart, and ends when its cluster does', async () => {
   const flag = join(place.folder, 'go-on');
   const script = `echo began; until test -e ${flag}; do sleep 0.1; done; echo ended; exit 3`;
   const [job] = await begin('began', 'job', 'run', '--', 'sh', '-c', script);
-  expect((await place.run('restart', 'mesos-agent')).code).toBe(0);
+  expect((await call(place, 'restart', 'mesos-agent')).code).toBe(0);
   await writeFile(flag, '');
   expect(await job).toMatchObject({ code: 3, stdout: 'began\nended\n' });
 
   const [other] = await begin('began', 'job', 'run', '--', 'sh', '-c', 'echo began; sleep 1000');
-  expect((await place.run('restart')).code).toBe(0);
+  expect((await call(place, 'restart')).code).toBe(0);
   expect(await other).toMatchObject({ code: 7, stderr: expect.stringContaining('its node was stopped') });
 });
 
@@ -78,7 +79,7 @@ it('nothing waits for a cluster that is removed', async () => {
     ...(await begin(': running', 'deploy', ill)),
     ...(await begin(place.cluster, 'status', '--watch')),
   ];
-  expect((await place.run('down')).code).toBe(0);
+  expect((await call(place, 'down')).code).toBe(0);
   for (const { code, stderr } of await Promise.all(waiting))
     expect([code, stderr]).toEqual([5, expect.stringContaining(`The cluster '${place.cluster}' was removed`)]);
   expect(place.leftovers()).toEqual([]);
