@@ -6,6 +6,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { watchUncaught } from '../support/uncaught.ts';
+import { call, callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -136,13 +137,13 @@ export async function createWorkplace(
     start,
     environment,
     json,
-    async query(...args) {
-      return needsProcess ? json(...args) : (await import('./in-process.ts')).jsonInProcess(args, folder, environment);
-    },
+    query: (...args) => (needsProcess ? json(...args) : callJson({ folder, environment }, ...args)),
     leftovers: () => processesNaming(stateHome),
     takeUncaught: () => readLogs().then(uncaught.take),
     async close() {
-      await run('down');
+      await readLogs();
+      uncaught.look();
+      await (needsProcess ? start(['down']).ended : call({ folder, environment }, 'down'));
       await rm(folder, { recursive: true, force: true });
       uncaught.close();
     },

@@ -11,7 +11,7 @@ import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
-import { jsonInProcess } from './in-process.ts';
+import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const examples = join(packageFolder, 'examples');
@@ -235,9 +235,10 @@ describe('test files that fail', () => {
     const { output } = await startVitest({ DEVCLUSTER_KEEP: '1' }).ended;
     const name = /npx devcluster open -c (\S+)/.exec(output)?.[1] ?? expect.fail(output);
     const env = { ...process.env, XDG_STATE_HOME: stateHome };
-    const status = await jsonInProcess(['status', '-c', name], project, env);
+    const place = { folder: project, environment: env };
+    const status = await callJson(place, 'status', '-c', name);
     expect(status).toMatchObject({ state: 'running', endpoints: { console: expect.stringMatching(/^http/) } });
-    const apps = await jsonInProcess<{ id: string }[]>(['apps', '-c', name], project, env);
+    const apps = await callJson<{ id: string }[]>(place, 'apps', '-c', name);
     expect(apps.map(({ id }) => id)).toEqual([expect.stringMatching(/^\/w1-\w+\/job$/)]);
     await run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), 'down', '-c', name], { env });
     await untilNothingIsLeft();

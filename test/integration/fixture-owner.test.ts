@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readStat } from '../../src/support/process.ts';
 import { createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
-import { jsonInProcess } from './in-process.ts';
+import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -56,7 +56,6 @@ async function kill(child: ChildProcess): Promise<void> {
   if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
 }
 
-const inProcess = <T = void>(...args: string[]) => jsonInProcess<T>(args, place.folder, place.environment);
 const clusters = async () => (await readdir(join(place.stateHome, 'devcluster')).catch(() => [])).sort();
 /** Until no file and no process of any cluster is left, and no reaper. */
 const untilNothingIsLeft = () =>
@@ -103,14 +102,14 @@ describe('a test runner that is killed', () => {
     const pruned = await place.json<{ removed: string[] }>('prune', '--test');
     expect(pruned.removed).toEqual([...gone].sort());
     expect(await clusters()).toEqual([...kept].sort());
-    expect(await inProcess('prune', '--test')).toEqual({ removed: [], failed: [] });
+    expect(await callJson(place, 'prune', '--test')).toEqual({ removed: [], failed: [] });
     await kill(living.child);
     await untilNothingIsLeft();
   });
 
   it("doesn't take over or remove an existing cluster", async () => {
     await place.json('up', '--no-samples', '--nodes', '1');
-    onTestFinished(() => inProcess('down'));
+    onTestFinished(() => callJson(place, 'down'));
     const program = `
       import { startCluster } from 'devcluster';
       const error = await startCluster({ name: '${place.cluster}', nodes: 1 }).catch((error) => error);

@@ -11,7 +11,7 @@ import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
-import { jsonInProcess } from './in-process.ts';
+import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const others = join(packageFolder, 'test', 'runners', 'node_modules');
@@ -85,11 +85,11 @@ function expectCause(output: string, test: string): void {
 /** Removes the clusters that were kept. @returns the ids of the apps of each */
 async function removeKept(project: string, output: string): Promise<string[][]> {
   const cwd = join(folder, project);
-  const env = { ...process.env, XDG_STATE_HOME: join(cwd, 'state') };
+  const place = { folder: cwd, environment: { ...process.env, XDG_STATE_HOME: join(cwd, 'state') } };
   const kept: string[][] = [];
   for (const name of new Set(output.match(/(?<=npx devcluster down -c )\S+/g))) {
-    const apps = await jsonInProcess<{ id: string }[]>(['apps', '-c', name], cwd, env);
-    await jsonInProcess(['down', '-c', name], cwd, env);
+    const apps = await callJson<{ id: string }[]>(place, 'apps', '-c', name);
+    await callJson(place, 'down', '-c', name);
     kept.push(apps.map(({ id }) => id));
   }
   return kept.sort();
@@ -262,7 +262,9 @@ describe('in node:test, where fake timers and HTTP mocks are enabled after the i
 const runJest = (jest: string, tests: string, more: Record<string, string> = {}) =>
   runIn(jest, [`../node_modules/${jest}/bin/jest.js`, '--runInBand'], {
     ...more,
-    'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: 60_000, transform: {} };`,
+    // Babel is slow to load, so only the newest Jest runs with its default transform.
+    'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: 60_000,
+      ${jest === 'jest' ? '' : 'transform: {}'} };`,
     'web.test.js': `const { ClientRequest } = require('node:http');
       require('nock').disableNetConnect();
       const { startCluster } = require('devcluster');

@@ -18,7 +18,7 @@ const style = createStyle(false);
  * Like `place.run`, but runs the command's code in this process, which takes a fraction of the time of starting it.
  * Hints name the program `devcluster`, without its path. Not for commands that use standard streams or signals
  * themselves (`exec`, `job`, `run`, `logs` of tasks, whatever goes on until Ctrl-C), nor for workplaces with their own
- * user or namespace.
+ * user or namespace. Afterwards, this process sends the cluster's credentials with each `httpCall`.
  */
 export async function call(place: Place, ...args: string[]): Promise<Result> {
   const request = parseArguments(args, commands);
@@ -76,8 +76,4 @@ export async function callJson<T = Record<string, never>>(place: Place, ...args:
   const { code, stdout, stderr } = await call(place, ...args, '--json');
   if (code !== exitCodes.ok) throw new Error(`devcluster ${args.join(' ')} ended with ${code}\n${stdout}\n${stderr}`);
   return JSON.parse(stdout);
-}
-
-export function jsonInProcess<T>(args: readonly string[], folder: string, environment: NodeJS.ProcessEnv): Promise<T> {
-  return callJson({ folder, environment }, ...args);
 }

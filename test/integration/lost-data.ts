@@ -33,7 +33,7 @@ interface Setting {
   /** The container with this persistent volume. */
   container(volume: object): object;
   /** Whether to leave out the ways that only differ in what the command line does before the same removal. */
-  onlyMoves?: boolean;
+  skipsCommandVariants?: boolean;
 }
 
 const small = { cpus: 0.1, mem: 64 };
@@ -87,7 +87,7 @@ export function testLostData(setting: Setting): void {
     await seesRows();
   });
 
-  if (!setting.onlyMoves) {
+  if (!setting.skipsCommandVariants) {
     test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
       await group(web, { ...web, id: 'new' });
       expect((await run('diff', 'gr.json')).stdout).toMatch(/db is removed, with its data.*trash restore \/gr\/db/s);

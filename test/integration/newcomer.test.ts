@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
-import { jsonInProcess } from './in-process.ts';
+import { callJson } from './in-process.ts';
 
 const root = join(import.meta.dirname, '../..');
 /** If npx doesn't find this devcluster, it must not download another. */
@@ -70,11 +70,9 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   let place: Workplace;
   let shell: ReturnType<typeof shellIn>;
   const save = (name: string, text: string) => writeFile(join(place.folder, name), text);
-  /** For commands that only prepare or clean up. */
-  const inProcess = (...args: string[]) => jsonInProcess(args, place.folder, place.environment);
   const deployed = async (definition: string) => {
     await save('app.json', definition);
-    await inProcess('deploy', join(place.folder, 'app.json'));
+    await callJson(place, 'deploy', join(place.folder, 'app.json'));
   };
   const logsOf = async (id: string) => (await place.run('logs', id)).stdout;
 
@@ -97,7 +95,7 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   it("README's definition runs one's own server.js", async () => {
     await deployed(edited(block('firstApp'), block('ownServer')));
     expect(await logsOf('/my-app')).toContain('my own server');
-    await inProcess('remove', '/my-app');
+    await callJson(place, 'remove', '/my-app');
   });
 
   it("README's script starts and removes a cluster", async () => {
@@ -128,14 +126,14 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
     const { code, stderr } = await place.run('deploy', 'app.json');
     const [reason = ''] = block('crashReason').replace('/my-app', '/crash').split(';');
     expect([code, stderr]).toEqual([7, expect.stringMatching(reason.replace(/\d+ starts/, '\\d+ starts'))]);
-    await inProcess('remove', '/crash');
+    await callJson(place, 'remove', '/crash');
   });
 
   it('removed data comes back from the trash', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
     await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
     await place.run('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-    await inProcess('remove', '/shop/db', '--yes');
+    await callJson(place, 'remove', '/shop/db', '--yes');
     await expect.poll(async () => JSON.stringify(await place.query('trash', 'list'))).toContain('/shop/db');
     expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
     expect((await place.run('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');

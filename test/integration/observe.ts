@@ -46,5 +46,3 @@ export function observe({ query }: Workplace) {
     statusUntil: (satisfied: (found: Status) => boolean) => until(status, satisfied),
   };
 }
-
-export const observeInProcess = observe;

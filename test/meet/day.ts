@@ -1,8 +1,7 @@
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { processesNaming } from '../integration/devcluster.ts';
-import { jsonInProcess } from '../integration/in-process.ts';
+import { callJson } from '../integration/in-process.ts';
 import { deploy, kinds } from './apps.ts';
 import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
@@ -16,10 +15,7 @@ import { createUser, type Machine, type User } from './user.ts';
 const inProcess = (user: User): User => ({
   ...user,
   async does(...args) {
-    const { folder, environment } = user.place;
-    // A relative path would start from this process's folder.
-    const path = join(folder, args.pop()!);
-    const result = await jsonInProcess([...args, path, '--timeout', '900'], folder, environment);
+    const result = await callJson(user.place, ...args, '--timeout', '900');
     return { code: 0, stdout: JSON.stringify(result), stderr: '' };
   },
 });
