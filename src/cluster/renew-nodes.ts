@@ -6,7 +6,7 @@ import type { Progress } from '../support/progress.ts';
 import { settleAll } from '../support/settle.ts';
 import { defects } from './node-failure.ts';
 import { startAndWait, type WaitOptions } from './readiness/wait.ts';
-import { doWork, type Work } from './work.ts';
+import { doWork, resumeNodes, type Work } from './work.ts';
 
 /** A running unit that has to restart, and why. */
 export interface Renewal {
@@ -62,11 +62,13 @@ export async function renewNodes(
 ): Promise<readonly Work[]> {
   if (renewals.length === 0) return work;
   const { runtime, plan, signal, progress } = options;
-  const only = (...kinds: Work['kind'][]) => work.filter(({ kind }) => kinds.includes(kind));
   // A host that can't be told of a partition's end learns of it at its start, so these all restart with the first.
-  const unreachable = only('heal').length > 0 ? renewals.filter(({ isUnreachable }) => isUnreachable) : [];
+  const unreachable = work.some(({ kind }) => kind === 'heal')
+    ? renewals.filter(({ isUnreachable }) => isUnreachable)
+    : [];
   await settleAll(unreachable.map(({ unit }) => runtime.stop(plan, nodeOf(plan, unit), unit)));
-  await doWork(runtime, plan, only('heal', 'resume'), { signal });
+  const rest = await resumeNodes(runtime, plan, work);
+  const only = (wanted: Work['kind']) => rest.filter(({ kind }) => kind === wanted);
   await doWork(runtime, plan, only('start-services'), { signal }).catch(() => {});
   let down = [...only('start'), ...unreachable.map(({ unit }): Work => ({ kind: 'start', unit }))];
   for (const { unit, title } of renewals) {

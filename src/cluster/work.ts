@@ -31,6 +31,25 @@ export function findWork(nodes: readonly NodePlan[], statuses: readonly UnitStat
   return work;
 }
 
+/**
+ * Resumes and reconnects nodes.
+ * @returns the rest of the work, with the stopped services of the resumed nodes, which a paused node can't report
+ */
+export async function resumeNodes(runtime: Runtime, plan: ClusterPlan, work: readonly Work[]): Promise<Work[]> {
+  await settleAll(
+    work.map(async (item) => {
+      if (item.kind === 'resume') await runtime.resume(plan, item.node);
+      if (item.kind === 'heal') await runtime.partition(plan, item.node, false);
+    }),
+  );
+  const resumed = work.flatMap((item) => (item.kind === 'resume' ? item.node : []));
+  const found = resumed.length > 0 ? findWork(resumed, await runtime.inspect(plan, { servicesOn: resumed })) : [];
+  return [
+    ...work.filter((item) => item.kind === 'start' || (item.kind === 'start-services' && !resumed.includes(item.node))),
+    ...found.filter(({ kind }) => kind === 'start-services'),
+  ];
+}
+
 /** Paused and disconnected nodes resume first: the others may need them. */
 export async function doWork(
   runtime: Runtime,
@@ -38,17 +57,12 @@ export async function doWork(
   work: readonly Work[],
   options: { signal: AbortSignal; onAsked?: () => void; onStarted?: (unit: UnitPlan) => void },
 ): Promise<void> {
-  await settleAll(
-    work.map(async (item) => {
-      if (item.kind === 'resume') await runtime.resume(plan, item.node);
-      if (item.kind === 'heal') await runtime.partition(plan, item.node, false);
-    }),
-  );
+  const rest = await resumeNodes(runtime, plan, work);
   options.onAsked?.();
-  const units = work.flatMap((item) => (item.kind === 'start' ? [item.unit] : []));
+  const units = rest.flatMap((item) => (item.kind === 'start' ? [item.unit] : []));
   await settleAll([
     startUnits(runtime, plan, units, options),
-    ...work.map(async (item) => {
+    ...rest.map(async (item) => {
       if (item.kind !== 'start-services') return;
       for (const component of item.components) await runtime.startService(plan, item.node, component);
     }),

@@ -117,16 +117,17 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
       calls.push(`stop ${node.name}/${component}`);
       stopped.set(node.name, new Set([...(stopped.get(node.name) ?? []), component]));
     },
-    inspect: async (plan) =>
+    inspect: async (plan, { servicesOn = plan.nodes } = {}) =>
       plan.nodes.flatMap((node) =>
         node.units.map((unit) => ({
           id: unit.id,
           node: node.name,
           state: units.get(unit.id) ?? 'stopped',
-          stoppedServices: [...(stopped.get(unit.id) ?? [])].map((component) => ({
-            component,
-            reason: 'stopped on request',
-          })),
+          // As in Docker, only running units of the requested nodes report them.
+          stoppedServices:
+            units.get(unit.id) === 'running' && servicesOn.some(({ name }) => name === node.name)
+              ? [...(stopped.get(unit.id) ?? [])].map((component) => ({ component, reason: 'stopped on request' }))
+              : [],
           other: others.get(unit.id),
           partitioned: partitioned.has(node.name),
         })),

@@ -159,6 +159,27 @@ describe('up', () => {
     expect(runtime.calls.sort()).toEqual(['heal node-3', 'reserve known', 'resume node-1', 'start node-2/marathon']);
   });
 
+  it.each([
+    ['up', () => bringUp()],
+    ['start', () => start(context, 'test', { wait: false })],
+    ['start of the node', () => start(context, 'test', { part: 'node-2', wait: false })],
+    [
+      'up with a node to renew',
+      () => {
+        runtime.others.set('node-1', { age: 'older' });
+        return bringUp();
+      },
+    ],
+  ])('starts the stopped services of a paused node: %s', async (_, command) => {
+    await bringUp();
+    await stop(context, 'test', { part: 'node-2/marathon', wait: false });
+    await nodeFault(context, 'test', 'pause', 'node-2', { wait: false });
+    runtime.calls.length = 0;
+    await command();
+    const onNode = runtime.calls.filter((call) => call.includes('node-2'));
+    expect(onNode.slice(0, 2)).toEqual(['resume node-2', 'start node-2/marathon']);
+  });
+
   it('starts added agents only', async () => {
     await bringUp({ nodes: 3 });
     runtime.calls.length = 0;
@@ -722,6 +743,7 @@ describe('status', () => {
     await nodeFault(context, 'test', 'pause', 'node-1', { wait: false });
     await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
     await stop(context, 'test', { part: 'node-3/marathon', wait: false });
+    notReady.set('node-3/marathon', 'connection refused');
     const status = await clusterStatus(context, 'test');
     expect(status.nodes.map((node) => node.state)).toEqual(['paused', 'partitioned', 'running']);
     const marathon = status.nodes[2]?.services.find(({ component }) => component === 'marathon');
