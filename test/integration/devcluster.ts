@@ -6,7 +6,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { watchUncaught } from '../support/uncaught.ts';
-import { call, callJson } from './in-process.ts';
+import { call, callJson, endCalls } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -141,6 +141,7 @@ export async function createWorkplace(
     leftovers: () => processesNaming(stateHome),
     takeUncaught: () => readLogs().then(uncaught.take),
     async close() {
+      await endCalls({ folder, environment });
       await readLogs();
       uncaught.look();
       await (needsProcess ? start(['down']).ended : call({ folder, environment }, 'down'));

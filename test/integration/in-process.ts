@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { commands } from '../../src/cli/commands.ts';
 import { formatError, reportOf } from '../../src/cli/errors.ts';
 import { explain } from '../../src/cli/explain.ts';
@@ -7,7 +8,8 @@ import type { CommandContext } from '../../src/cli/spec.ts';
 import { createOutput, jsonText } from '../../src/cli/terminal/output.ts';
 import { createPlainProgress } from '../../src/cli/terminal/progress.ts';
 import { createStyle } from '../../src/cli/terminal/style.ts';
-import { exitCodes } from '../../src/support/errors.ts';
+import { byDeadline } from '../../src/support/deadline.ts';
+import { DevclusterError, exitCodes } from '../../src/support/errors.ts';
 import type { Result, Workplace } from './devcluster.ts';
 
 type Place = Pick<Workplace, 'folder' | 'environment'>;
@@ -21,6 +23,27 @@ const style = createStyle(false);
  * user or namespace. Afterwards, this process sends the cluster's credentials with each `httpCall`.
  */
 export async function call(place: Place, ...args: string[]): Promise<Result> {
+  // A test that has timed out goes on, and must not create a cluster after its workplace was closed.
+  if (!existsSync(place.folder)) throw new Error(`${place.folder} does not exist`);
+  const interrupt = new AbortController();
+  const ended = runCommand(place, args, interrupt.signal);
+  const each = { place, interrupt, ended };
+  running.add(each);
+  return ended.finally(() => running.delete(each));
+}
+
+const running = new Set<{ place: Place; interrupt: AbortController; ended: Promise<Result> }>();
+
+/** Interrupts the calls that tests have left running in a workplace: they hold its lock or the working directory. */
+export async function endCalls({ folder }: Place): Promise<void> {
+  const left = [...running].filter(({ place }) => `${place.folder}/`.startsWith(`${folder}/`));
+  for (const { interrupt } of left) interrupt.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted'));
+  // A command that ignores the signal ends with its cluster.
+  const all = Promise.allSettled(left.map(({ ended }) => ended));
+  await byDeadline(all, performance.now() + 10_000, () => new Error('still running')).catch(() => {});
+}
+
+async function runCommand(place: Place, args: readonly string[], signal: AbortSignal): Promise<Result> {
   const request = parseArguments(args, commands);
   if (request.kind !== 'command') throw new Error(`devcluster ${args.join(' ')} is no command`);
   const { json, quiet, verbose } = request.globals;
@@ -33,7 +56,7 @@ export async function call(place: Place, ...args: string[]): Promise<Result> {
     output: createOutput((text) => (result.stdout += text), { json, color: false }),
     progress: createPlainProgress((text) => (result.stderr += text), { quiet, verbose, style }),
     lastWords: new Set(),
-    signal: new AbortController().signal,
+    signal,
     env: place.environment,
     cwd: place.folder,
   };
