@@ -58,14 +58,17 @@ export async function followFile(readOnce: ReadFile, file: string, options: Foll
 /** Waits a moment, or until the page is visible again. */
 function lookAgain(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const look = () => {
-      if (document.visibilityState === 'hidden' && !signal.aborted) {
-        document.addEventListener('visibilitychange', look, { once: true });
-        return;
-      }
+    const done = () => {
+      clearTimeout(timer);
+      document.removeEventListener('visibilitychange', look);
+      signal.removeEventListener('abort', done);
       resolve();
     };
-    setTimeout(look, lookMs);
-    signal.addEventListener('abort', () => resolve(), { once: true });
+    const look = () => {
+      if (document.visibilityState === 'hidden' && !signal.aborted) document.addEventListener('visibilitychange', look);
+      else done();
+    };
+    const timer = setTimeout(look, lookMs);
+    signal.addEventListener('abort', done);
   });
 }
