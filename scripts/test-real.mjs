@@ -77,7 +77,7 @@ function requireBuild() {
 function writeImages(set) {
   requireBuild();
   const { status: code, stdout, stderr } = devcluster('images', 'list', '--set', set, '--json');
-  if (code !== 0) fail(stderr.trim());
+  if (code !== 0) fail(stderr.trim() || JSON.parse(stdout).error.message);
   const path = join(work, 'images.yml');
   const images = JSON.parse(stdout).images.map(({ component, reference }) => [component, reference]);
   writeFileSync(path, JSON.stringify(Object.fromEntries(images)));

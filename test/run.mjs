@@ -39,7 +39,11 @@ const vitest = await createVitest('test', {
 try {
   await vitest.standalone();
   const specifications = (await vitest.globTestSpecifications(filters)).flatMap(withoutEarlier);
-  if (specifications.length === 0) throw new Error(`No test file matches ${filters.join(' ')}`);
+  if (specifications.length === 0) {
+    const hint = values.all ? '' : ' Tests of whole clusters run with `npm run test:all -- FILE`.';
+    console.error(`No test file matches ${filters.join(' ')}.${hint}`);
+    process.exit(1);
+  }
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications, true);
   if (unhandledErrors.length > 0 || !testModules.every((module) => module.ok())) process.exitCode = 1;
   if (!(await checked)) {
