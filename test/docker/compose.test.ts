@@ -15,7 +15,7 @@ const program = ['/usr/bin/docker-compose', 'docker-compose'].find(
 const reason = program === undefined ? 'there is no docker-compose' : 'no Docker engine answers';
 const none = skipped((await engineAnswers()) && program !== undefined, 'clusters by docker-compose', reason);
 
-const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'only root can be somebody else');
+const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'it needs root');
 
 interface ComposeFile {
   services: Record<

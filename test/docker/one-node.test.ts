@@ -15,7 +15,7 @@ import { startNewerApi } from './newer-api.ts';
 import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
 
 const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
-const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'only root can be somebody else');
+const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'it needs root');
 
 interface App {
   id: string;

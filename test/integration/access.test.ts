@@ -39,7 +39,7 @@ const askPorts = `
     socket.on('error', () => {}).once('data', () => { console.log(port); socket.destroy(); });
   }`;
 
-describe.skipIf(skipped(isRoot, 'a cluster among other users', 'only root can be somebody else'))(
+describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))(
   'a cluster on a machine with other users',
   () => {
     let place: Workplace;

@@ -17,7 +17,7 @@ import { bundle, contextOf, urlOf } from './fake-host/index.ts';
 /** A user without root's permissions: if the tests run as root, `nobody`; else their user. */
 const plain = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 const another = { uid: 65_533, gid: 65_533 };
-const notRoot = skipped(plain.uid !== undefined, 'clusters of two users', 'only root can be somebody else');
+const notRoot = skipped(plain.uid !== undefined, 'clusters of two users', 'it needs root');
 const noFullDevice = skipped(existsSync('/dev/full'), 'the error of a full disk', 'there is no /dev/full');
 
 type Up = ClusterPlan & { remarks: string[]; folder: string };

@@ -21,6 +21,7 @@ const style = createStyle(false);
  * Hints name the program `devcluster`, without its path. Not for commands that use standard streams or signals
  * themselves (`exec`, `job`, `run`, `logs` of tasks, whatever goes on until Ctrl-C), nor for workplaces with their own
  * user or namespace. Afterwards, this process sends the cluster's credentials with each `httpCall`.
+ * @throws for wrong arguments and --help; test those with `place.run`
  */
 export async function call(place: Place, ...args: string[]): Promise<Result> {
   // A test that has timed out goes on, and must not create a cluster after its workplace was closed.
@@ -43,9 +44,14 @@ export async function endCalls({ folder }: Place): Promise<void> {
   await byDeadline(all, performance.now() + 10_000, () => new Error('still running')).catch(() => {});
 }
 
+/** Their output would bypass the result, so that a test which expects none would pass. */
+const usesStreams = (name: string, args: readonly string[]) =>
+  ['exec', 'job', 'run'].includes(name) || (name === 'logs' && args.some((word) => /^(\/|app:)/.test(word)));
+
 async function runCommand(place: Place, args: readonly string[], signal: AbortSignal): Promise<Result> {
   const request = parseArguments(args, commands);
   if (request.kind !== 'command') throw new Error(`devcluster ${args.join(' ')} is no command`);
+  if (usesStreams(request.command.name, args)) throw new Error(`Use place.run for devcluster ${args.join(' ')}`);
   const { json, quiet, verbose } = request.globals;
   const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
   const context: CommandContext = {

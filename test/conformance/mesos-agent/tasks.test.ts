@@ -102,50 +102,47 @@ describe('a command task', () => {
   });
 });
 
-describe.skipIf(skipped(process.getuid?.() === 0, 'tasks of other users', 'only root can start them'))(
-  'an agent of root',
-  () => {
-    test('runs a command as its user', async () => {
-      await chmod(work.path, 0o755);
-      master.launch('nobody', 'id -un; touch mine; stat -c %U mine', {
-        command: { value: 'id -un; touch mine; stat -c %U mine', user: 'nobody' },
-      });
-      await master.update('nobody', 'TASK_FINISHED');
-      expect(await readFile(join(sandboxOf('nobody'), 'stdout'), 'utf8')).toBe('nobody\nnobody\n');
+describe.skipIf(skipped(process.getuid?.() === 0, 'tasks of other users', 'it needs root'))('an agent of root', () => {
+  test('runs a command as its user', async () => {
+    await chmod(work.path, 0o755);
+    master.launch('nobody', 'id -un; touch mine; stat -c %U mine', {
+      command: { value: 'id -un; touch mine; stat -c %U mine', user: 'nobody' },
     });
+    await master.update('nobody', 'TASK_FINISHED');
+    expect(await readFile(join(sandboxOf('nobody'), 'stdout'), 'utf8')).toBe('nobody\nnobody\n');
+  });
 
-    test('fails a command of a user that does not exist', async () => {
-      master.launch('no-user', 'true', { command: { value: 'true', user: 'no-such-user' } });
-      const status = await master.update('no-user', 'TASK_FAILED');
-      expect(status.reason).toBe('REASON_CONTAINER_LAUNCH_FAILED');
-      expect(status.message).toBe(
-        "Failed to launch container: Failed to chown directory to 'no-such-user': No such user 'no-such-user'",
-      );
-    });
+  test('fails a command of a user that does not exist', async () => {
+    master.launch('no-user', 'true', { command: { value: 'true', user: 'no-such-user' } });
+    const status = await master.update('no-user', 'TASK_FAILED');
+    expect(status.reason).toBe('REASON_CONTAINER_LAUNCH_FAILED');
+    expect(status.message).toBe(
+      "Failed to launch container: Failed to chown directory to 'no-such-user': No such user 'no-such-user'",
+    );
+  });
 
-    test("runs tasks of a framework's own user, who may not exist here", async () => {
-      master.launch('elsewhere', 'id -un', {}, framework({ user: 'no-such-user' }));
-      await master.update('elsewhere', 'TASK_FINISHED');
-      expect(await readFile(join(sandboxOf('elsewhere'), 'stdout'), 'utf8')).toBe('root\n');
-    });
+  test("runs tasks of a framework's own user, who may not exist here", async () => {
+    master.launch('elsewhere', 'id -un', {}, framework({ user: 'no-such-user' }));
+    await master.update('elsewhere', 'TASK_FINISHED');
+    expect(await readFile(join(sandboxOf('elsewhere'), 'stdout'), 'utf8')).toBe('root\n');
+  });
 
-    test("gives a persistent volume's data to the task's user, also if root had it before", async () => {
-      const disk = {
-        name: 'disk',
-        type: 'SCALAR' as const,
-        scalar: { value: 10 },
-        disk: { persistence: { id: 'owned' }, volume: { container_path: 'data', mode: 'RW' as const } },
-      };
-      const keep = (id: string, value: string, user: string) =>
-        master.launch(id, value, { command: { value, user }, resources: [disk] });
-      keep('before', 'echo old > data/file', 'root');
-      await master.update('before', 'TASK_FINISHED');
-      keep('after', 'echo new >> data/file; stat -c %U data/file', 'nobody');
-      await master.update('after', 'TASK_FINISHED');
-      expect(await readFile(join(sandboxOf('after'), 'stdout'), 'utf8')).toBe('nobody\n');
-    });
-  },
-);
+  test("gives a persistent volume's data to the task's user, also if root had it before", async () => {
+    const disk = {
+      name: 'disk',
+      type: 'SCALAR' as const,
+      scalar: { value: 10 },
+      disk: { persistence: { id: 'owned' }, volume: { container_path: 'data', mode: 'RW' as const } },
+    };
+    const keep = (id: string, value: string, user: string) =>
+      master.launch(id, value, { command: { value, user }, resources: [disk] });
+    keep('before', 'echo old > data/file', 'root');
+    await master.update('before', 'TASK_FINISHED');
+    keep('after', 'echo new >> data/file; stat -c %U data/file', 'nobody');
+    await master.update('after', 'TASK_FINISHED');
+    expect(await readFile(join(sandboxOf('after'), 'stdout'), 'utf8')).toBe('nobody\n');
+  });
+});
 
 describe('a kill', () => {
   test('gives a SIGTERM handler time to finish', async () => {

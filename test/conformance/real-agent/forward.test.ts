@@ -148,7 +148,11 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
       await expect.poll(() => isOpen(port), soon).toBe(false);
     });
 
-    const silent = skipped(tool === 'perl', `a port that another has, with ${tool}`, 'socat does not end for it');
+    const silent = skipped(
+      tool === 'perl',
+      `a port that another has, with ${tool}`,
+      'socat keeps running when its port is taken',
+    );
     it.skipIf(silent)('fail the task with the reason when another program has them', async () => {
       const other = await listening(createServer(() => {}));
       const { started, ended, said } = await run(`${portOf(other)}:1/tcp`);

@@ -494,7 +494,7 @@ describe('up that fails', () => {
   });
 });
 
-describe.skipIf(skipped(process.getuid?.() === 0, "another user's clusters", 'only root can reach them'))(
+describe.skipIf(skipped(process.getuid?.() === 0, "another user's clusters", 'it needs root'))(
   "root in another user's state folder",
   () => {
     it('starts nothing that would belong to root, and can remove what is there', async () => {

@@ -138,7 +138,7 @@ describe('an app definition', () => {
   });
 });
 
-const notRoot = skipped(process.getuid?.() === 0, "others' configurations", 'only root can make files of others');
+const notRoot = skipped(process.getuid?.() === 0, "others' configurations", 'it needs root');
 
 describe.skipIf(notRoot)("somebody else's configuration", () => {
   it('is not taken from a folder where anybody may put it', async () => {

@@ -196,7 +196,7 @@ describe('a Docker engine', () => {
     await expect(askEngine(at({}), 5000)).rejects.toMatchObject({ code: 'DOCKER_TLS' });
   });
 
-  const notRoot = skipped(process.getuid?.() === 0, 'a socket without permission', 'it needs another user to be');
+  const notRoot = skipped(process.getuid?.() === 0, 'a socket without permission', 'it needs root');
   it.skipIf(notRoot)('explains what to do when this user has no permission', async () => {
     const endpoint = await onSocket(engine(current));
     process.seteuid!(65534);

@@ -141,7 +141,7 @@ describe('claims of clusters', () => {
   });
 });
 
-const notRoot = skipped(process.getuid?.() === 0, 'claims of other users', 'only root can make files of others');
+const notRoot = skipped(process.getuid?.() === 0, 'claims of other users', 'it needs root');
 
 describe.skipIf(notRoot)('claims of another user', () => {
   const claimAs = (uid: number, name: string) => {

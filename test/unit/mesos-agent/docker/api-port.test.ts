@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +14,9 @@ import { until } from '../../../support/eventually.ts';
 async function portOf(
   admitted: boolean,
 ): Promise<{ connect: () => Socket; attached: () => boolean; close: () => void }> {
-  const path = join(mkdtempSync(join(tmpdir(), 'engine-')), 'docker.sock');
+  const folder = mkdtempSync(join(tmpdir(), 'engine-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const path = join(folder, 'docker.sock');
   let attached = false;
   const engine = createServer({ allowHalfOpen: true }, (client) => {
     attached = true;
