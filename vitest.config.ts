@@ -25,8 +25,9 @@ class InOrder extends BaseSequencer {
 /** `npm test` runs the project `main`, without the tests that are tagged `slow`; see test/run.mjs. */
 export default defineConfig({
   test: {
-    // Most tests wait for servers and timers for most of their time. Vitest alone would give two cores one worker.
-    maxWorkers: 2 * availableParallelism(),
+    // Tests often wait for servers and timers, and Vitest alone would give two cores one worker. More workers than these
+    // lose more by loading the sources again than they gain.
+    maxWorkers: Math.ceil(1.5 * availableParallelism()),
     // Files of a project share the sources' modules, whose loading would take longer than many tests.
     isolate: false,
     // These end a wait that is in vain, also on a busy machine. What is too slow, the benches tell.
