@@ -134,9 +134,9 @@ export async function describe(
   const ports = runtime.inspectPorts?.(plan);
   // Awaited only when the services have answered.
   ports?.catch(() => {});
-  // They only explain the state of nodes.
-  const failing = runtime.inspectFailures?.(plan).catch(() => []);
   const { units, observed } = await observe(plan, runtime, ask);
+  // They explain the state of nodes, so they must not be older than that.
+  const failing = runtime.inspectFailures?.(plan).catch(() => []);
 
   // A leader that is cut off from the others believes for a while that it still leads.
   const cutOff = ({ node }: { node: NodePlan }) => Number(nodeState(node, units) === 'partitioned');

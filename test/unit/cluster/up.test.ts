@@ -219,6 +219,21 @@ describe('up', () => {
     ]);
   });
 
+  it('has a status that gives the latest reason for a node that ends meanwhile', async () => {
+    await bringUp();
+    runtime.inspectFailures = async () => [
+      runtime.units.get('node-2') === 'failed'
+        ? { unit: 'node-2', cause: 'unknown', restart: 'none' }
+        : { unit: 'node-2', cause: 'internal-error', restart: 'done' },
+    ];
+    const probe = async () => {
+      runtime.units.set('node-2', 'failed');
+      return { ready: false as const, reason: 'it does not listen' };
+    };
+    const { nodes } = await clusterStatus({ ...context, probe }, 'test');
+    expect(nodes[1]).toMatchObject({ state: 'failed', failure: { cause: 'unknown', restart: 'none' } });
+  });
+
   it('first brings back what renewed nodes may wait for', async () => {
     await bringUp({ nodes: 5 });
     await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
