@@ -260,8 +260,8 @@ describe('what cannot run', () => {
       ['scale', '/none', '1'],
       ['remove', '/none'],
       ['rollback', '/none'],
-      ['logs', 'app:/none'],
     ])
       expect((await call(place, ...args)).code, args.join(' ')).toBe(5);
+    expect((await place.run('logs', 'app:/none')).code).toBe(5);
   });
 });
