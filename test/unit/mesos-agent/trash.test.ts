@@ -1,11 +1,14 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { beforeEach, expect, test } from 'vitest';
 import type { Agent } from '../../../src/embedded/mesos-agent/agent.ts';
 import { openJournal } from '../../../src/embedded/mesos-agent/journal.ts';
 import { handleMessage } from '../../../src/embedded/mesos-agent/messages.ts';
 import { surplusOf } from '../../../src/embedded/mesos-agent/trash/eviction.ts';
+import { receiveData } from '../../../src/embedded/mesos-agent/trash/routes.ts';
 import {
   closeTrash,
   discard,
@@ -151,4 +154,19 @@ test('eviction removes an interrupted copy, but not data whose entry is damaged'
   writeFileSync(join(trashFolder(trash.workDir), entry.id, 'entry.json'), '{');
   await evict(trash);
   expect(readdirSync(trashFolder(trash.workDir))).toEqual([entry.id]);
+});
+
+test("a copy counts when its request has ended, however long after the archive's end marker", async () => {
+  const entry = marked('old');
+  writeEntry(trash.workDir, { ...entry, id: 'copy' });
+  const archive = execFileSync('tar', ['-C', dataFolder(trash.workDir, entry.id), '-cf', '-', '.']);
+  // More padding than a pipe holds, so that tar has ended before the request does.
+  function* request(isBroken: boolean) {
+    yield* [archive, Buffer.alloc(4 << 20)];
+    if (isBroken) throw new Error('aborted');
+  }
+  await expect(receiveData(trash, 'copy', Readable.from(request(true)))).rejects.toThrow();
+  expect(trashedRows()).toEqual(['old']);
+  await receiveData(trash, 'copy', Readable.from(request(false)));
+  expect(trashedRows()).toEqual(['old', 'old']);
 });

@@ -108,14 +108,15 @@ async function sendData(trash: Trash, id: string, response: ServerResponse): Pro
 }
 
 /** The entry only gets its data when all of that has arrived. */
-async function receiveData({ workDir, closing }: Trash, id: string, input: Readable): Promise<void> {
+export async function receiveData({ workDir, closing }: Trash, id: string, input: Readable): Promise<void> {
   if (!storedEntry(workDir, id)) throw noEntry(id);
   if (readEntry(workDir, id)) throw new HttpError(400, `The entry ${id} has its data already`);
   const data = dataFolder(workDir, id);
   const incoming = `${data}.incoming`;
   await removeTree(incoming);
   mkdirSync(incoming);
-  const command = ['tar', '--numeric-owner', '-C', incoming, '-xpf', '-'] as const;
+  // tar exits at the archive's end marker, but only the request's end says that the archive is complete.
+  const command = ['sh', '-c', 'tar --numeric-owner -C "$0" -xpf - && cat >/dev/null', incoming] as const;
   const tar = startProgram({ command, input, environment: tarEnvironment(), signal: closing.signal });
   try {
     await tar.done;
