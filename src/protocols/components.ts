@@ -107,7 +107,7 @@ const rows = {
   console: {
     title: 'Console',
     label: 'console',
-    version: '0.2.0',
+    version: '0.3.0',
     placement: 'control',
     own: true,
     needs: [],
