@@ -16,6 +16,7 @@ const key = () =>
   z.string().check(z.regex(/^[A-Za-z0-9_./-]+$/, 'must be letters, digits, dots, hyphens, underscores and slashes'));
 const port = () => z.int().check(z.gte(1, 'must be a port, 1 to 65535'), z.lte(65535, 'must be a port, 1 to 65535'));
 const ip = () => z.ipv4('must be an IPv4 address');
+const dnsName = () => z.string().check(z.regex(/^[\w-]{1,63}(\.[\w-]{1,63})*$/, 'must be a DNS name'));
 const scalar = () => z.union([z.string(), z.number(), z.boolean()]);
 const attributeText = () =>
   z.string().check(
@@ -82,6 +83,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(port())]))),
   'network.fixedPorts': z.array(port()),
+  'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
   apps: z.array(z.string()),
   catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
   secrets: z.record(key(), z.union([z.strictObject({ file: z.string() }), z.strictObject({ env: z.string() })])),

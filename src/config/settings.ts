@@ -102,6 +102,15 @@ export const settings = {
     variable: 'DEVCLUSTER_TIMING',
     isKept: true,
   },
+  platform: {
+    kind: 'choice',
+    choices: ['mesos', 'dcos'],
+    description: "What the definitions are written for; dcos adds DC/OS' roles and DNS names. Default: mesos",
+  },
+  loadBalancer: {
+    kind: 'boolean',
+    description: "Whether a load balancer serves the apps that have marathon-lb's labels. Default: false",
+  },
   nodes: {
     kind: 'nodes',
     default: 3,
@@ -174,6 +183,16 @@ export const settings = {
   'network.fixedPorts': {
     kind: 'structure',
     description: 'Host ports that nodes offer besides their own ranges, for apps that require them',
+  },
+  'network.dockerNetworks': {
+    kind: 'texts',
+    pattern: /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/,
+    rule: 'the name of a Docker network: at most 128 letters, digits, dots, hyphens and underscores',
+    description: 'Docker networks that apps name; `up` creates those that are missing',
+  },
+  'network.aliases': {
+    kind: 'structure',
+    description: "Further DNS names, each for an app's id or the name of a catalog entry",
   },
   'network.credentials': {
     kind: 'boolean',

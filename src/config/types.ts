@@ -66,6 +66,10 @@ interface NetworkConfig {
   resolvers: readonly string[];
   /** Host ports that nodes offer to tasks besides their own ranges. */
   fixedPorts?: readonly number[] | undefined;
+  /** Docker networks that apps name; `up` creates those that are missing. */
+  dockerNetworks?: readonly string[] | undefined;
+  /** Further DNS names, each for an app's id or the name of a catalog entry. */
+  aliases?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Seconds. */
@@ -83,6 +87,10 @@ export interface ClusterConfig {
   runtime: RuntimeKind | 'auto';
   engine: Engine | 'auto';
   timing: 'development' | 'production';
+  /** `dcos` adds the roles and DNS names of DC/OS. The default is `mesos`. */
+  platform?: 'mesos' | 'dcos' | undefined;
+  /** Whether a load balancer serves the apps that have marathon-lb's labels. */
+  loadBalancer?: boolean | undefined;
   nodes: readonly NodeConfig[];
   components: Readonly<Record<Component, ComponentConfig>>;
   images: ImagesConfig;
