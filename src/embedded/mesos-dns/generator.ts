@@ -1,6 +1,7 @@
 import { isIP, isIPv4 } from 'node:net';
+import { type Mangle, mangleDomain, rfc952, rfc1123 } from '../../protocols/dns-labels.ts';
 import type { IpSource, MesosDnsConfig } from './config.ts';
-import { agentTail, hashTaskId, type Mangle, mangleDomain, rfc952, rfc1123 } from './labels.ts';
+import { agentTail, hashTaskId } from './labels.ts';
 import { type Framework, type MesosState, parsePid, type Task } from './state.ts';
 
 type RecordType = 'A' | 'AAAA' | 'SRV';

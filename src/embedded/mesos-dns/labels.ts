@@ -1,38 +1,5 @@
 import { createHash } from 'node:crypto';
 
-/** Converts any text to one DNS label; '' if nothing is left. */
-export type Mangle = (text: string) => string;
-
-/**
- * RFC 1123: lower case, `-` for `-`, `.` and `_`, all other characters except letters and digits removed, at most 63.
- */
-export const rfc1123: Mangle = (text) => mangle(text, 63, /^-+/);
-
-/** RFC 952: at most 24, and no leading digit. */
-export const rfc952: Mangle = (text) => mangle(text, 24, /^[-\d]+/);
-
-function mangle(text: string, max: number, leading: RegExp): string {
-  const clean = text
-    .replace(/[._]/g, '-')
-    .replace(/[^A-Za-z0-9-]/g, '')
-    .toLowerCase()
-    .replace(leading, '');
-  const cut = clean.slice(0, max);
-  const label = cut.replace(/-+$/, '');
-  // Like the original: when hyphens are removed after cutting, the next characters fill their place.
-  const rest = clean.slice(cut.length).replace(/^-+/, '');
-  return label + rest.slice(0, cut.length - label.length);
-}
-
-/** A name of several labels, each converted separately; empty ones are omitted. */
-export function mangleDomain(name: string, mangleLabel: Mangle): string {
-  return name
-    .split('.')
-    .map(mangleLabel)
-    .filter((label) => label !== '')
-    .join('.');
-}
-
 const zBase32 = 'ybndrfg8ejkmcpqxot1uwisza345h769';
 
 /** The first five characters of a task id's SHA-1 in z-base-32. */

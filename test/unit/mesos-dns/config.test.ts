@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { parseArguments } from '../../../src/embedded/mesos-dns/arguments.ts';
 import { parseConfig, parseResolver } from '../../../src/embedded/mesos-dns/config.ts';
-import { hashTaskId, mangleDomain, rfc952, rfc1123 } from '../../../src/embedded/mesos-dns/labels.ts';
+import { hashTaskId } from '../../../src/embedded/mesos-dns/labels.ts';
+import { mangleDomain, rfc952, rfc1123 } from '../../../src/protocols/dns-labels.ts';
 
 const parse = (settings: object) => parseConfig(JSON.stringify(settings), '/config.json');
 const masters = ['10.0.0.1:5050'];

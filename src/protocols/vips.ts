@@ -1,0 +1,170 @@
+/**
+ * DC/OS' virtual IPs (VIPs): what the labels of ports declare, and how a cluster serves each of them. Source:
+ * dcos_l4lb_mesos_poller.erl of dcos-net, and `domain_frag` of mesos_state.
+ */
+import { standardPorts } from './components.ts';
+import { mangleDomain, rfc1123 } from './dns-labels.ts';
+import { usesHostNetwork } from './marathon/definition/normalize.ts';
+import type { PodDefinition } from './marathon/pods.ts';
+import type { AppDefinition, Labels } from './marathon/types.ts';
+
+export const dcosDomain = 'thisdcos.directory';
+
+/** A port of an app or pod, whose labels may declare VIPs. */
+export interface LabelledPort {
+  /** The app or pod. */
+  owner: string;
+  /** The port's position among the owner's ports, from 0. */
+  index: number;
+  /** `tcp`, `udp`, or both with a comma. */
+  protocol: string;
+  labels: Labels;
+  /** The port at the task's own address, and the one at its agent's. Each is undefined or 0 if it isn't fixed. */
+  taskPort: number | undefined;
+  hostPort: number | undefined;
+}
+
+export interface Vip {
+  /** The full DNS name, or an IP address. For an invalid label, it is the label's value. */
+  host: string;
+  port: number;
+  /** The ports that receive its connections. */
+  backends: LabelledPort[];
+  route: VipRoute;
+}
+
+/**
+ * A name resolves to the addresses of its tasks or of their agents, or to the load balancer, which then listens on the
+ * VIP's port. `reason` completes the sentence "The VIP isn't served, because …".
+ */
+export type VipRoute =
+  | { via: 'dns'; address: 'task' | 'agent' }
+  | { via: 'balancer' }
+  | { via: 'none'; code: keyof typeof reasons; reason: string };
+
+export interface VipOptions {
+  /** Whether devcluster's own load balancer runs. */
+  hasBalancer: boolean;
+  /** Further ports that the balancer can't give to a VIP, such as service ports. */
+  takenPorts?: readonly number[];
+  /** The default is `marathon`. */
+  framework?: string;
+}
+
+const reasons = {
+  INVALID_LABEL: 'its label is not of the form name:port',
+  IP_ADDRESS: 'it is an IP address, and only names are served',
+  NEEDS_BALANCER: "its port differs from the task's, which needs `loadBalancer: true`",
+  UDP: "its port differs from the task's, and the load balancer doesn't carry UDP",
+  PORT_SHARED: "its port differs from the task's, and another such VIP has the same port",
+  PORT_TAKEN: "its port differs from the task's, and is in use on the nodes",
+} as const;
+
+/** The balancer shares the nodes' addresses with the cluster's servers, and has four ports of its own. */
+const reservedPorts: readonly number[] = [...Object.values(standardPorts), 80, 443, 9090, 9091];
+
+type DeclaredVip = Omit<Vip, 'route'>;
+
+/** The values of a port's VIP labels. */
+export function listVipLabels(labels: Labels): string[] {
+  return Object.entries(labels).flatMap(([key, value]) => (/^(VIP|vip)/.test(key) ? [value] : []));
+}
+
+/** Parses a label's value, such as `/shop/db:5432`. @returns undefined if DC/OS would skip it */
+export function parseVip(value: string, framework = 'marathon'): { host: string; port: number } | undefined {
+  const colon = value.lastIndexOf(':');
+  const [name, digits] = [value.slice(0, Math.max(colon, 0)), value.slice(colon + 1)];
+  const port = /^\d+$/.test(digits) ? Number(digits) : 0;
+  if (port < 1 || port > 65_535) return undefined;
+  if (/^(\d+(\.\d+){3}|\[?[\da-f]*(:[\da-f]*){2,7}\]?)$/i.test(name)) return { host: name, port };
+  const label = mangleDomain(name, rfc1123);
+  return label ? { host: `${label}.${mangleDomain(framework, rfc1123)}.l4lb.${dcosDomain}`, port } : undefined;
+}
+
+/** The ports of a normalized definition. */
+export function listLabelledPorts(definition: AppDefinition | PodDefinition): LabelledPort[] {
+  const isOnHost = usesHostNetwork(definition);
+  return listDeclaredPorts(definition).map(({ containerPort, hostPort, protocol, labels = {} }, index) => ({
+    owner: definition.id,
+    index,
+    protocol: String(protocol ?? 'tcp'),
+    labels,
+    taskPort: isOnHost ? hostPort : containerPort || hostPort,
+    hostPort,
+  }));
+}
+
+interface DeclaredPort {
+  containerPort?: number;
+  hostPort?: number;
+  protocol?: string | readonly string[];
+  labels?: Labels;
+}
+
+function listDeclaredPorts(definition: AppDefinition | PodDefinition): readonly DeclaredPort[] {
+  if ('containers' in definition) return definition.containers.flatMap(({ endpoints = [] }) => endpoints);
+  if (!usesHostNetwork(definition)) return definition.container?.portMappings ?? [];
+  return (definition.portDefinitions ?? []).map((port) => ({
+    ...port,
+    hostPort: definition.requirePorts ? port.port : 0,
+  }));
+}
+
+/** Decides how each VIP is served. VIPs affect each other, so `ports` must be those of all apps and pods. */
+export function planVips(ports: readonly LabelledPort[], options: VipOptions): Vip[] {
+  const names = [...groupVipsByHost(ports, options.framework).values()];
+  const translated = names.filter((vips) => isNamed(vips[0]!) && !findDirectRoute(vips)).flat();
+  return names.flatMap((vips): Vip[] => {
+    if (!isNamed(vips[0]!))
+      return vips.map((vip) => ({ ...vip, route: unserved(vip.port === 0 ? 'INVALID_LABEL' : 'IP_ADDRESS') }));
+    const direct = findDirectRoute(vips);
+    if (direct) return vips.map((vip) => ({ ...vip, route: direct }));
+    // A name has one set of addresses for all its ports, so it gets the one that serves more of them.
+    const balanced = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, translated, options) }));
+    const atTasks = vips.filter((vip) => isReachableAt('taskPort', vip, vips));
+    if (balanced.filter(({ route }) => route.via === 'balancer').length > atTasks.length) return balanced;
+    const obstacle = balanced.find(({ route }) => route.via === 'none')!.route;
+    return balanced.map((vip, i) => {
+      if (atTasks.includes(vips[i]!)) return { ...vip, route: { via: 'dns', address: 'task' } };
+      return vip.route.via === 'none' ? vip : { ...vip, route: obstacle };
+    });
+  });
+}
+
+function groupVipsByHost(ports: readonly LabelledPort[], framework: string | undefined): Map<string, DeclaredVip[]> {
+  const byHost = new Map<string, DeclaredVip[]>();
+  for (const backend of ports)
+    for (const value of listVipLabels(backend.labels)) {
+      const { host, port } = parseVip(value, framework) ?? { host: value, port: 0 };
+      const vips = byHost.get(host) ?? [];
+      byHost.set(host, vips);
+      const known = vips.find((vip) => vip.port === port);
+      if (known) known.backends.push(backend);
+      else vips.push({ host, port, backends: [backend] });
+    }
+  return byHost;
+}
+
+const isNamed = ({ host, port }: DeclaredVip): boolean => port > 0 && host.endsWith(`.${dcosDomain}`);
+
+const unserved = (code: keyof typeof reasons): VipRoute => ({ via: 'none', code, reason: reasons[code] });
+
+/** The route by DNS alone, if it serves all ports of a name. */
+function findDirectRoute(vips: readonly DeclaredVip[]): VipRoute | undefined {
+  if (vips.every((vip) => isReachableAt('taskPort', vip, vips))) return { via: 'dns', address: 'task' };
+  if (vips.every((vip) => isReachableAt('hostPort', vip, vips))) return { via: 'dns', address: 'agent' };
+  return undefined;
+}
+
+/** Whether every app that shares the VIP's name listens on the VIP's port. */
+function isReachableAt(kind: 'taskPort' | 'hostPort', vip: DeclaredVip, sameName: readonly DeclaredVip[]): boolean {
+  const listening = new Set(vip.backends.filter((port) => port[kind] === vip.port).map(({ owner }) => owner));
+  return sameName.every(({ backends }) => backends.every(({ owner }) => listening.has(owner)));
+}
+
+function routeThroughBalancer(vip: DeclaredVip, translated: readonly DeclaredVip[], options: VipOptions): VipRoute {
+  if (!vip.backends.some(({ protocol }) => protocol.includes('tcp'))) return unserved('UDP');
+  if ([...reservedPorts, ...(options.takenPorts ?? [])].includes(vip.port)) return unserved('PORT_TAKEN');
+  if (translated.some((other) => other !== vip && other.port === vip.port)) return unserved('PORT_SHARED');
+  return options.hasBalancer ? { via: 'balancer' } : unserved('NEEDS_BALANCER');
+}
