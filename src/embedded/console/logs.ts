@@ -1,7 +1,7 @@
-import type { Stats } from 'node:fs';
+import { existsSync, type Stats } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { components } from '../../protocols/components.ts';
 import type { ConsoleSettings } from '../../protocols/console.ts';
 import type { Clock } from '../../support/clock.ts';
@@ -67,13 +67,13 @@ async function follow(path: string, first: FileHandle, bytes: number, response: 
     let at = await beginning(file, bytes);
     while (!response.destroyed) {
       at += await copy(file, at, response);
-      if (await isCurrent(path, await file.stat())) {
+      const next = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
+      if (!next) {
+        // During a rotation the path is missing for a moment, but its folder only goes with the node.
+        if (!existsSync(dirname(path))) break;
         await new Promise<void>((resolve) => void clock.after(lookMs, resolve));
         continue;
       }
-      const next = await open(path).catch(() => undefined);
-      // The node was removed.
-      if (!next) break;
       // The old file may have new lines from before the rotation.
       await copy(file, at, response);
       await file.close();

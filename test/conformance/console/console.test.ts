@@ -3,7 +3,7 @@ import { appendFile, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promi
 import type { ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -369,8 +369,15 @@ describe("a service's log", () => {
     await appendFile(file, 'more\n');
     await eventually(() => expect(read).toBe('the last line\nmore\n'));
     await rename(file, `${file}.1`);
+    // The second line arrives in a later round than the first, so a whole round has passed without a file at the path.
+    for (const line of ['late\n', 'later\n']) {
+      await appendFile(`${file}.1`, line);
+      await eventually(() => expect(read.endsWith(line)).toBe(true));
+    }
     await writeFile(file, 'anew\n');
-    await eventually(() => expect(read).toBe('the last line\nmore\nanew\n'));
+    await eventually(() => expect(read).toBe('the last line\nmore\nlate\nlater\nanew\n'));
+    await rm(dirname(file), { recursive: true });
+    await finished(stream);
     const outside = ['node-1/host%2f..%2f..', '..%2fx/host', 'node-1/passwd', 'node-9/marathon'];
     for (const path of outside) expect((await httpCall(`${url}/api/logs/${path}`)).status).toBe(404);
   });
