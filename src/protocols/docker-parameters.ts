@@ -1,32 +1,97 @@
-import { type ContainerRequest, type HostConfig, RequestError } from './request.ts';
+/** The parameters of a task's container, which are options of `docker run` without the dashes. */
+import { type ContainerRequest, type HostConfig, RequestError } from './docker-request.ts';
+
+interface Parameter {
+  key: string;
+  value: string;
+}
+
+/** A parameter that the embedded agent can't honour. */
+export interface ParameterProblem extends Parameter {
+  /** A task with a rejected parameter never starts. A task with an ignored one runs without it. */
+  effect: 'rejected' | 'ignored';
+  /** A clause in lower case, without a full stop. */
+  reason: string;
+}
+
+const reservedLabels = 'devcluster.';
 
 /**
- * Applies the parameters of a task's container, which are options of `docker run` without the dashes, in order. Those
- * that would take the container out of the agent's control (name, removal, restart, ports) are refused, and so are
- * unknown ones, which a real agent would pass to `docker run`.
- * @param reserved prefix of the agent's own labels
- * @throws RequestError naming the parameter
+ * Lists the parameters that the embedded agent of a cluster in Docker rejects or ignores.
+ * @param hasHostNetwork whether the definition asks for the host network; a `net` parameter overrides that
+ */
+export function findParameterProblems(parameters: readonly Parameter[], hasHostNetwork: boolean): ParameterProblem[] {
+  const network = findNetworkParameter(parameters);
+  const HostConfig = { NetworkMode: '', Binds: [], Mounts: [], Privileged: false };
+  const isOnNodeNetwork = network === undefined ? hasHostNetwork : network === 'host';
+  return applyParameters({ Image: '', Env: [], Labels: {}, HostConfig }, parameters, isOnNodeNetwork);
+}
+
+export function findNetworkParameter(parameters: readonly Parameter[]): string | undefined {
+  return parameters.find(({ key }) => key === 'net' || key === 'network')?.value;
+}
+
+/**
+ * Applies the parameters to the request, in order. Those that would take the container out of the agent's control
+ * (name, removal, restart, ports) are rejected, and so are unknown ones, which an upstream agent would pass on.
+ * @param isOnNodeNetwork whether a node's container stands in for the host network
+ * @returns the parameters that weren't applied
  */
 export function applyParameters(
   request: ContainerRequest,
-  parameters: readonly { key: string; value: string }[],
-  reserved: string,
-): void {
-  for (const { key, value } of parameters) {
-    const name = key.replace(/^-+/, '');
-    const fail = (why: string) => new RequestError(`Invalid Docker parameter '--${name}=${value}': ${why}`);
-    if (Object.hasOwn(refused, name)) throw fail(refused[name]!);
-    const apply = Object.hasOwn(options, name) ? options[name] : undefined;
-    if (!apply) throw fail("this agent doesn't support it");
-    if (['label', 'l'].includes(name) && value.startsWith(reserved))
-      throw fail(`labels that begin with '${reserved}' are the agent's own`);
+  parameters: readonly Parameter[],
+  isOnNodeNetwork: boolean,
+): ParameterProblem[] {
+  return parameters.flatMap(({ key: given, value }): ParameterProblem[] => {
+    const key = given.replace(/^-+/, '');
+    const problem = (isOnNodeNetwork && findNodeNetworkProblem(key, value)) || findProblem(key, value);
+    if (problem) return [{ key, value, ...problem }];
+    // All ports of a host network are open anyway, and Docker rejects the option for another container's network.
+    if (isOnNodeNetwork && key === 'expose') return [];
     try {
-      apply(request, value);
+      options[key]?.(request, value);
+      return [];
     } catch (error) {
-      throw error instanceof RequestError ? fail(error.message) : error;
+      if (!(error instanceof RequestError)) throw error;
+      return [{ key, value, effect: 'rejected', reason: error.message }];
     }
-  }
+  });
 }
+
+type Problem = Pick<ParameterProblem, 'effect' | 'reason'>;
+
+function findProblem(key: string, value: string): Problem | undefined {
+  if (Object.hasOwn(refused, key)) return { effect: 'rejected', reason: refused[key]! };
+  const skipped = withoutEffect.find(({ keys }) => keys.test(key));
+  if (skipped) return { effect: 'ignored', reason: skipped.reason };
+  if (!Object.hasOwn(options, key)) return { effect: 'rejected', reason: "this agent doesn't support it" };
+  if (['label', 'l'].includes(key) && value.startsWith(reservedLabels))
+    return { effect: 'rejected', reason: `labels that begin with '${reservedLabels}' are the agent's own` };
+  return undefined;
+}
+
+function findNodeNetworkProblem(key: string, value: string): Problem | undefined {
+  const cause = "the host network here is that of the node's container";
+  if (['hostname', 'h', 'domainname'].includes(key))
+    return { effect: 'ignored', reason: `${cause}, so the task has the node's name; use a bridge network` };
+  if (key === 'add-host' && /[:=]host-gateway$/.test(value))
+    return { effect: 'rejected', reason: `${cause}, where Docker doesn't resolve host-gateway; use a bridge network` };
+  return undefined;
+}
+
+/** Parameters without which a task still does its work. */
+const withoutEffect: readonly { keys: RegExp; reason: string }[] = [
+  {
+    keys: /^health-(cmd|interval|retries|start-interval|start-period|timeout)$/,
+    reason: "Mesos doesn't read the results of Docker's health checks; use healthChecks",
+  },
+  { keys: /^platform$/, reason: "the engine's image is used; `docker pull --platform` fetches another one" },
+  { keys: /^pull$/, reason: 'the agent pulls images itself; use forcePullImage' },
+  {
+    keys: /^(blkio-weight-device|device-(read|write)-(bps|iops)|cpu-rt-(period|runtime)|kernel-memory)$/,
+    reason: "this limit depends on the production machine's disks or kernel",
+  },
+];
 
 /** Parameters that are refused, and why. */
 const refused: Readonly<Record<string, string>> = {
@@ -133,6 +198,7 @@ const options: Readonly<Record<string, Apply>> = {
   'cpuset-mems': toText('CpusetMems'),
   detach: ignored,
   d: ignored,
+  'disable-content-trust': ignored,
   device: ({ HostConfig }, value) => {
     const [host = '', second = host, third] = value.split(':');
     const onlyRights = third === undefined && /^[rwm]+$/.test(second);
@@ -217,11 +283,15 @@ const options: Readonly<Record<string, Apply>> = {
   network: ignored,
   'net-alias': alias,
   'network-alias': alias,
+  'no-healthcheck': (request, value) => {
+    if (truth(value)) request.Healthcheck = { Test: ['NONE'] };
+  },
   'oom-kill-disable': toSwitch('OomKillDisable'),
   'oom-score-adj': toNumber('OomScoreAdj'),
   pid: toText('PidMode'),
   'pids-limit': toNumber('PidsLimit'),
   privileged: toSwitch('Privileged'),
+  quiet: ignored,
   'read-only': toSwitch('ReadonlyRootfs'),
   runtime: toText('Runtime'),
   'security-opt': toList('SecurityOpt'),

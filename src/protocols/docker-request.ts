@@ -12,6 +12,7 @@ export interface ContainerRequest {
   StopSignal?: string;
   StopTimeout?: number;
   MacAddress?: string;
+  Healthcheck?: { Test: string[] };
   Tty?: boolean;
   OpenStdin?: boolean;
   Volumes?: Record<string, object>;

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { type ContainerProcesses, psArguments } from '../../../protocols/docker-network.ts';
+import type { ContainerRequest } from '../../../protocols/docker-request.ts';
 import { jsonLines } from '../../../support/json-lines.ts';
 import {
   answerMs,
@@ -13,7 +14,6 @@ import {
 } from '../../docker-engine.ts';
 import type { Session, WindowSize } from '../processes/terminals.ts';
 import { execute, openSession } from './exec.ts';
-import type { ContainerRequest } from './request.ts';
 
 /** The fields of GET /containers/{id}/json that are used here; the task's status includes all of them. */
 export interface ContainerInspect {

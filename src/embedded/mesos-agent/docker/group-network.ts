@@ -3,6 +3,7 @@
  * of them runs: Docker removes a network namespace with the container that it was made for.
  */
 import { taskLabels } from '../../../protocols/docker-labels.ts';
+import type { ContainerRequest } from '../../../protocols/docker-request.ts';
 import { whileAway } from '../../docker-engine.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
 import { createContainer } from './create-container.ts';
@@ -10,7 +11,6 @@ import { addressIn, networkInfosOf } from './describe.ts';
 import type { ContainerInspect } from './engine.ts';
 import { openForwards } from './forward.ts';
 import { addDns, mesosNetwork, type TaskNetwork } from './network.ts';
-import type { ContainerRequest } from './request.ts';
 import type { DockerTools, GroupNetwork, OpenNetwork } from './tools.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { HostConfig } from './request.ts';
+import type { HostConfig } from '../../../protocols/docker-request.ts';
 
 /** With only one file, the engine would drop the newest output too, and following it may hang. */
 const files = 2;

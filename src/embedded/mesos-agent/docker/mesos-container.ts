@@ -1,10 +1,10 @@
+import { type ContainerRequest, RequestError } from '../../../protocols/docker-request.ts';
 import type { CommandInfo, TaskInfo } from '../../../protocols/mesos/types.ts';
 import type { Environment } from '../tasks/environment.ts';
 import { commandLine } from '../tasks/probe.ts';
 import type { ImageInspect } from './engine.ts';
 import { limitsOf } from './limits.ts';
 import { addDns, publish, type TaskNetwork } from './network.ts';
-import { type ContainerRequest, RequestError } from './request.ts';
 import type { TaskContainer, TaskContainerContext } from './task-container.ts';
 
 export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'> {

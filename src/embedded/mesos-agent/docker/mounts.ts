@@ -1,9 +1,9 @@
 import { mkdir, realpath, writeFile } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
+import type { Mount } from '../../../protocols/docker-request.ts';
 import type { Volume } from '../../../protocols/mesos/types.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
 import { lentFolder, persistentPath, readSecret, secretOf, unknownSource } from '../tasks/volumes.ts';
-import type { Mount } from './request.ts';
 import type { DockerTask } from './tools.ts';
 
 /**

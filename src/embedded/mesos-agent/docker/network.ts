@@ -1,8 +1,9 @@
+import { findNetworkParameter } from '../../../protocols/docker-parameters.ts';
+import { type ContainerRequest, RequestError } from '../../../protocols/docker-request.ts';
 import type { ContainerInfo, NetworkInfo } from '../../../protocols/mesos/types.ts';
 import type { ContainerDns } from './dns.ts';
 import type { Forward } from './forward.ts';
 import type { Placement } from './placement.ts';
-import { type ContainerRequest, RequestError } from './request.ts';
 
 /** The network settings of a task's container. */
 export interface ContainerNetwork {
@@ -35,7 +36,7 @@ export interface TaskNetwork {
  * @throws RequestError
  */
 export function networkOf(container: ContainerInfo, placement: Placement): ContainerNetwork {
-  const asked = container.docker?.parameters?.find(({ key }) => key === 'net' || key === 'network')?.value;
+  const asked = findNetworkParameter(container.docker?.parameters ?? []);
   if (asked !== undefined) return byName(asked, placement);
   switch (container.docker?.network ?? 'HOST') {
     case 'HOST':
@@ -52,6 +53,11 @@ export function networkOf(container: ContainerInfo, placement: Placement): Conta
       return byName(info.name, placement);
     }
   }
+}
+
+/** Whether the container of the task's node stands in for the host network. */
+export function isNodeNetwork({ kind, mode }: ContainerNetwork): boolean {
+  return kind === 'HOST' && mode !== 'host';
 }
 
 function byName(name: string, { network, nodeContainer }: Placement): ContainerNetwork {

@@ -1,14 +1,14 @@
 import { isAbsolute, join } from 'node:path';
+import { applyParameters } from '../../../protocols/docker-parameters.ts';
+import { type ContainerRequest, type Mount, RequestError } from '../../../protocols/docker-request.ts';
 import { allocationRole, rangesOf } from '../../../protocols/mesos/resources.ts';
 import type { ContainerInfo, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
 import type { Environment } from '../tasks/environment.ts';
 import type { ContainerDns } from './dns.ts';
 import type { Forward } from './forward.ts';
 import { limitsOf } from './limits.ts';
-import { addDns, type ContainerNetwork, networkOf, publish, type TaskNetwork } from './network.ts';
-import { applyParameters } from './parameters.ts';
+import { addDns, type ContainerNetwork, isNodeNetwork, networkOf, publish, type TaskNetwork } from './network.ts';
 import type { Placement } from './placement.ts';
-import { type ContainerRequest, type Mount, RequestError } from './request.ts';
 
 export interface TaskContainerContext {
   /** The container's name. */
@@ -32,8 +32,6 @@ export interface TaskContainerContext {
 export interface TaskContainer extends TaskNetwork {
   request: ContainerRequest;
 }
-
-const reservedLabels = 'devcluster.';
 
 /**
  * The options of `docker run` for a task, as a request to the Engine API. Source: Docker::RunOptions::create in
@@ -69,7 +67,10 @@ export function taskContainer(task: TaskInfo, context: TaskContainerContext): Ta
     if (!network.mode.startsWith('container:')) request.Hostname = container.hostname;
   }
   if (context.placement.nodeContainer === undefined) publish(request, forwards, context.ip);
-  applyParameters(request, docker.parameters ?? [], reservedLabels);
+  const problems = applyParameters(request, docker.parameters ?? [], isNodeNetwork(network));
+  const rejected = problems.find(({ effect }) => effect === 'rejected');
+  if (rejected)
+    throw new RequestError(`Invalid Docker parameter '--${rejected.key}=${rejected.value}': ${rejected.reason}`);
   if (!hasDns(container)) addDns(request, network, context.dns);
   Object.assign(request.Labels, context.labels);
   return { request, network, forwards };

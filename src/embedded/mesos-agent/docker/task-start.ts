@@ -16,7 +16,8 @@ import { limitedLogs } from './log-limits.ts';
 import { type LogSizes, logSizes } from './logs.ts';
 import { mesosContainer } from './mesos-container.ts';
 import { prepareMounts, volumeMounts } from './mounts.ts';
-import { mesosNetwork, type TaskNetwork } from './network.ts';
+import { mountNameFiles } from './name-files.ts';
+import { isNodeNetwork, mesosNetwork, type TaskNetwork } from './network.ts';
 import { dockerNetwork, type TaskContainer, taskContainer } from './task-container.ts';
 import type { DockerTask, OpenNetwork, RunningContainer } from './tools.ts';
 
@@ -38,6 +39,7 @@ export async function startContainer(
   const described = describe(labelsOf(task, sizes));
   const { HostConfig } = described.request;
   HostConfig.LogConfig = limitedLogs(HostConfig.LogConfig, docker.logBytes);
+  if (isNodeNetwork(described.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
   const launched = launch(task, described, killed, onPrepared);
   try {
     return { id: await untilAborted(launched, killed), at: described, joined, sizes };

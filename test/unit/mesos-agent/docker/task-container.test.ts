@@ -3,6 +3,7 @@ import {
   type TaskContainerContext,
   taskContainer,
 } from '../../../../src/embedded/mesos-agent/docker/task-container.ts';
+import { findParameterProblems } from '../../../../src/protocols/docker-parameters.ts';
 import type { ContainerInfo, TaskInfo } from '../../../../src/protocols/mesos/types.ts';
 
 const onEngine: TaskContainerContext = {
@@ -317,6 +318,7 @@ describe('parameters', () => {
       },
     ],
     ['network-alias', 'n', { NetworkingConfig: { EndpointsConfig: { bridge: { Aliases: ['n'] } } } }],
+    ['no-healthcheck', 'true', { Healthcheck: { Test: ['NONE'] } }],
     ['privileged', 'true', { HostConfig: { Privileged: true } }],
     ['read-only', '', { HostConfig: { ReadonlyRootfs: true } }],
     ['shm-size', '64m', { HostConfig: { ShmSize: 64 * 1024 ** 2 } }],
@@ -351,6 +353,36 @@ describe('parameters', () => {
   ])('--%s=%s is refused', (key, value, why) => {
     expect(() => withParameters([key, value])).toThrow(`Invalid Docker parameter '--${key}=${value}': `);
     expect(() => withParameters([key, value])).toThrow(why);
+    expect(findParameterProblems([{ key, value }], false)).toEqual([
+      { key, value, effect: 'rejected', reason: expect.stringContaining(why) },
+    ]);
+  });
+
+  test.each([
+    ['platform', 'linux/amd64'],
+    ['health-cmd', 'true'],
+    ['device-read-bps', '/dev/sda:1mb'],
+  ])('--%s=%s is ignored, with a reason', (key, value) => {
+    expect(withParameters([key, value])).toEqual(withParameters());
+    expect(findParameterProblems([{ key, value }], false)).toMatchObject([{ key, effect: 'ignored' }]);
+  });
+
+  test("that Docker rejects for another container's network don't reach it on a node's host network", () => {
+    const parameters = [
+      { key: 'hostname', value: 'h' },
+      { key: 'expose', value: '80' },
+    ];
+    const { request } = taskContainer(task({ image: 'i', parameters }), onNode);
+    expect([request.Hostname, request.ExposedPorts]).toEqual([undefined, undefined]);
+    expect(taskContainer(task({ image: 'i', parameters }), onEngine).request.Hostname).toBe('h');
+    expect(findParameterProblems(parameters, true)).toMatchObject([{ key: 'hostname', effect: 'ignored' }]);
+    expect(findParameterProblems([...parameters, { key: 'net', value: 'bridge' }], true)).toEqual([]);
+  });
+
+  test('name host-gateway only on a bridge', () => {
+    const parameters = [{ key: 'add-host', value: 'machine:host-gateway' }];
+    expect(findParameterProblems(parameters, false)).toEqual([]);
+    expect(() => taskContainer(task({ image: 'i', parameters }), onNode)).toThrow('use a bridge network');
   });
 });
 
