@@ -75,6 +75,7 @@ export function withSpelling(schema: unknown, { value, written }: YamlValue): un
         ]),
       );
     const types = schemas.flatMap(unwrap).map((plain) => definition(plain).type);
+    if (types.includes('unknown')) return typeof one === 'number' && String(one) !== text ? text : one;
     const fits = types.includes(typeof one) && (typeof one === 'boolean' || String(one) === text);
     return types.includes('string') && !fits ? text : one;
   };
@@ -178,7 +179,8 @@ function unwrap(schema: unknown): unknown[] {
 
 function childSchemas(schema: unknown, step: string | number): unknown[] {
   return unwrap(schema).flatMap((plain) => {
-    const { shape, element, valueType } = definition(plain);
+    const { type, shape, element, valueType } = definition(plain);
+    if (type === 'unknown') return [plain];
     const child = typeof step === 'number' ? element : (shape?.[step] ?? valueType);
     return child ? [child] : [];
   });

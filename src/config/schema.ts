@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import { components, portNames } from '../protocols/components.ts';
+import { parseFieldPath } from '../protocols/marathon/field-path.ts';
 import { attributeFault } from '../protocols/mesos/attributes.ts';
 import { nodeNamePattern } from './names.ts';
 import { type Kind, maxNodes, nodeDefaults, type SettingPath, sections, settingRows, withSetting } from './settings.ts';
@@ -79,12 +80,25 @@ const componentSettings = () =>
 const component = () =>
   z.union([componentSettings(), z.literal(false)], { error: 'must be settings, or false to leave it out' });
 
+const appPattern = () => z.string().check(z.minLength(1, 'must be an id, such as /shop/web or /shop/*'));
+const fieldPath = () =>
+  z
+    .string()
+    .check(z.refine((text) => parseFieldPath(text), 'must be a path, such as env.COLOR or fetch[uri=file:///a.tgz]'));
+
+const patch = z.strictObject({
+  app: doc(z.union([appPattern(), z.array(appPattern())]), 'An id, in which * stands for any characters, or a list'),
+  set: z.optional(doc(z.record(fieldPath(), z.unknown()), 'New values by path, such as env.LOG_LEVEL: debug')),
+  remove: z.optional(doc(z.array(fieldPath()), 'Paths of fields and items, such as constraints[hostname:UNIQUE]')),
+});
+
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(port())]))),
   'network.fixedPorts': z.array(port()),
   'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
   apps: z.array(z.string()),
+  patches: z.array(patch),
   catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
   secrets: z.record(key(), z.union([z.strictObject({ file: z.string() }), z.strictObject({ env: z.string() })])),
 };

@@ -220,6 +220,10 @@ export const settings = {
     description: 'Fixed ports; one that is taken is an error. Default: the standard ones, shifted when one is taken',
   },
   apps: { kind: 'structure', default: [], description: 'Files or folders with app definitions that `up` deploys' },
+  patches: {
+    kind: 'structure',
+    description: 'Changes to the definitions of apps on this cluster; never for --target or `generate kubernetes`',
+  },
   catalog: {
     kind: 'structure',
     default: [],

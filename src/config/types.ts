@@ -98,6 +98,8 @@ export interface ClusterConfig {
   ports: Readonly<Partial<Record<PortName, number>>>;
   /** Absolute paths of files or folders with app definitions. */
   apps: readonly string[];
+  /** Local changes to the definitions of apps; they never reach a target. */
+  patches?: readonly Patch[] | undefined;
   /** Entries of the catalog that the apps need, such as `postgres`: names, folders or git URLs. */
   catalog: readonly string[];
   samples: boolean;
@@ -106,6 +108,16 @@ export interface ClusterConfig {
   seed?: string | undefined;
   timeouts: TimeoutConfig;
   budgets: Budgets;
+}
+
+/** Changes fields of apps and pods before they are deployed on the cluster. Paths are those of `update --set`. */
+export interface Patch {
+  /** An id, in which `*` stands for any characters, or a list of them. */
+  app: string | readonly string[];
+  /** New values by path, such as `{ 'env.LOG_LEVEL': 'debug' }`. */
+  set?: Readonly<Record<string, unknown>> | undefined;
+  /** The paths of fields and items to remove, such as `constraints[hostname:UNIQUE]`. */
+  remove?: readonly string[] | undefined;
 }
 
 /** Where to read a secret's value when an app needs it; a configuration never contains the values themselves. */

@@ -1,21 +1,21 @@
 import { appFields, legacyAppFields } from '../../protocols/marathon/app-fields.ts';
+import { checkAppUpdate } from '../../protocols/marathon/definition/schema.ts';
+import { isNamedMap, type PathStep, readFieldPath, textMaps } from '../../protocols/marathon/field-path.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { jsonFault, jsonTooDeep } from '../../support/json-fault.ts';
 import { nearest } from '../../support/nearest.ts';
+import { closeHoles, editField } from './edit-fields.ts';
 import { fitTypes } from './fit-types.ts';
 import type { Json } from './template.ts';
 
 /** The fields of apps that Marathon knows; it silently ignores all others. */
 const fieldsOfApps: ReadonlySet<string> = new Set([...Object.keys(appFields), ...legacyAppFields]);
 
-/** Values in these maps are text, whatever they look like. */
-const textMaps = new Set(['env', 'labels']);
-
 /**
- * Converts `--set` arguments to the body of a PATCH: `cpus=0.5`, `env.COLOR=tomato`,
- * `upgradeStrategy.maximumOverCapacity=0`, `healthChecks.0.path=/ready`. Marathon replaces maps and lists as a whole,
- * so their current members are filled in. A value is parsed as JSON if possible, otherwise it is text; an empty one
- * removes the member, and `""` is empty text.
+ * Converts `--set` arguments to the body of a PATCH: `cpus=0.5`, `env.COLOR=tomato`, `healthChecks.0.path=/ready`,
+ * `constraints[hostname:UNIQUE]=`. Marathon replaces maps and lists as a whole, so their current members are filled in.
+ * A value is parsed as JSON if possible, otherwise it is text. An empty one removes a member or an item and empties a
+ * whole list or map; `""` is empty text.
  * @throws DevclusterError usage
  */
 export function changedFields(
@@ -25,66 +25,45 @@ export function changedFields(
   const changed: Record<string, unknown> = {};
   const texts = new Map<string, string>();
   for (const setting of settings) {
-    const mark = setting.indexOf('=');
-    const path = setting.slice(0, Math.max(mark, 0)).split('.');
-    const [field, ...rest] = path;
-    if (!field || path.includes(''))
-      throw new DevclusterError('usage', 'USAGE', `'${setting}' is not a setting`, {
-        hint: 'Give field=value, for instance env.COLOR=tomato.',
+    const { field, steps, text } = parseSetting(setting);
+    changed[field] ??= structuredClone(current[field]);
+    const edited = editField(changed, steps, parseValue(field, steps, text));
+    // Removing a variable that is already gone is no mistake, so that scripts can repeat it.
+    if (edited.length === 0 && (text !== '' || steps.some((step) => typeof step !== 'string')))
+      throw new DevclusterError('usage', 'USAGE', `'${setting}' matches nothing in the app's ${field}`, {
+        hint: 'Name a field (cpus=0.5), or an item by position (args.0), by value (args[-v]) or by a member (fetch[uri=…]).',
       });
-    if (!fieldsOfApps.has(field)) {
-      const guess = nearest(field, fieldsOfApps);
-      throw new DevclusterError('usage', 'USAGE', `Apps have no field '${field}' that can be set`, {
-        hint: guess ? `Did you mean ${guess}?` : 'Fields are those of a Marathon app definition, for instance cpus.',
-      });
-    }
-    const text = setting.slice(mark + 1);
-    texts.set(path.join('.'), text);
-    if (rest.length === 0) {
-      changed[field] = parse(text);
-      continue;
-    }
-    // Names of variables and labels may contain dots.
-    const names = textMaps.has(field) ? [rest.join('.')] : rest;
-    changed[field] ??= structuredClone(current[field] ?? (textMaps.has(field) ? {} : emptyFor(names[0])));
-    assign(
-      changed[field] as Record<string, unknown>,
-      names,
-      textMaps.has(field) && text !== '""' ? text : parse(text),
-      text === '',
-      setting,
-    );
+    for (const keys of edited) texts.set(keys.join('.'), text);
   }
   // `user=1000` and `args.1=1.10` are text, too.
-  return fitTypes(changed as Json, ({ value, wanted, path }) =>
+  const fitted = fitTypes(changed as Json, ({ value, wanted, path }) =>
     wanted === 'string' ? (texts.get(path.join('.')) ?? value) : value,
-  ) as Record<string, unknown>;
+  );
+  return closeHoles(fitted as Record<string, unknown>);
 }
 
-/** Numbers are positions in a list, as in `healthChecks.0.path`. */
-const emptyFor = (member = '') => (/^\d+$/.test(member) ? [] : {});
-
-function assign(
-  target: Record<string, unknown>,
-  names: readonly string[],
-  value: unknown,
-  remove: boolean,
-  setting: string,
-): void {
-  const [name, ...rest] = names;
-  if (name === undefined) return;
-  if (typeof target !== 'object')
-    throw new DevclusterError('usage', 'USAGE', `'${setting}': what stands before '${name}' has no members`, {
-      hint: 'Name the field itself, for instance cpus=0.5.',
+function parseSetting(setting: string): { field: string; steps: PathStep[]; text: string } {
+  const { steps = [], rest } = readFieldPath(setting) ?? {};
+  const [field] = steps;
+  if (typeof field !== 'string' || !rest)
+    throw new DevclusterError('usage', 'USAGE', `'${setting}' is not a setting`, {
+      hint: 'Give field=value, for instance env.COLOR=tomato.',
     });
-  if (rest.length === 0) {
-    if (remove) delete target[name];
-    else target[name] = value;
-    return;
-  }
-  const next = target[name] ?? emptyFor(rest[0]);
-  target[name] = next;
-  assign(next as Record<string, unknown>, rest, value, remove, setting);
+  if (fieldsOfApps.has(field)) return { field, steps, text: rest.slice(1) };
+  const guess = nearest(field, fieldsOfApps);
+  throw new DevclusterError('usage', 'USAGE', `Apps have no field '${field}' that can be set`, {
+    hint: guess ? `Did you mean ${guess}?` : 'Fields are those of a Marathon app definition, for instance cpus.',
+  });
+}
+
+/** @returns undefined to remove what the path names */
+function parseValue(field: string, steps: readonly PathStep[], text: string): unknown {
+  const isMember = steps.length > 1;
+  if (text !== '') return isMember && textMaps.has(field) && text !== '""' ? text : parse(text);
+  if (isMember) return undefined;
+  // Marathon keeps a field that a PATCH leaves out, so a whole field gets an empty value instead.
+  if (isNamedMap(steps)) return {};
+  return checkAppUpdate({ [field]: [] }).ok ? [] : '';
 }
 
 function parse(text: string): unknown {

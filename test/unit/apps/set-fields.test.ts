@@ -38,9 +38,49 @@ describe('update --set', () => {
     expect(changedFields(app, settings)).toEqual(expected);
   });
 
-  it.each(['env', '=x', 'env.=x', '.a=x', 'cpus.x=1'])('refuses %j', (setting) => {
-    expect(() => changedFields(app, [setting])).toThrowError(expect.objectContaining({ kind: 'usage' }));
+  const listed = {
+    ...app,
+    args: ['a', 'b', 'c'],
+    constraints: [
+      ['hostname', 'UNIQUE'],
+      ['rack', 'CLUSTER', 'a'],
+    ],
+    portDefinitions: [
+      { name: 'http', port: 80 },
+      { name: 'admin', port: 81 },
+    ],
+  };
+
+  it.each([
+    [['healthChecks.0='], { healthChecks: [] }],
+    [['constraints.0='], { constraints: [['rack', 'CLUSTER', 'a']] }],
+    [['constraints[rack:CLUSTER]='], { constraints: [['hostname', 'UNIQUE']] }],
+    [['args.0=', 'args.1='], { args: ['c'] }],
+    [['args[b]=1.10'], { args: ['a', '1.10', 'c'] }],
+    [['args.4=e', 'args.3=d'], { args: ['a', 'b', 'c', 'd', 'e'] }],
+    [
+      ['portDefinitions[name=admin].port=0'],
+      {
+        portDefinitions: [
+          { name: 'http', port: 80 },
+          { name: 'admin', port: 0 },
+        ],
+      },
+    ],
+    [['healthChecks=', 'constraints=', 'fetch=', 'env='], { healthChecks: [], constraints: [], fetch: [], env: {} }],
+    [['cmd='], { cmd: '' }],
+    [['env.GONE=', 'healthChecks.3.path='], { env: app.env, healthChecks: app.healthChecks }],
+    [['labels.a[0]=x=y'], { labels: { 'a[0]': 'x=y' } }],
+  ])('changes lists and maps by %j', (settings, expected) => {
+    expect(changedFields(listed, settings)).toStrictEqual(expected);
   });
+
+  it.each(['env', '=x', 'env.=x', '.a=x', 'cpus.x=1', 'args[x=1', 'healthChecks[path=/x]=', 'container.__proto__.x=1'])(
+    'refuses %j',
+    (setting) => {
+      expect(() => changedFields(app, [setting])).toThrowError(expect.objectContaining({ kind: 'usage' }));
+    },
+  );
 
   it('refuses a field that Marathon would ignore, and names the nearest', () => {
     expect(() => changedFields(app, ['instnces=3'])).toThrowError(

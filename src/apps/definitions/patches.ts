@@ -1,0 +1,122 @@
+import type { Patch } from '../../config/types.ts';
+import { isObject } from '../../protocols/marathon/definition/json-check.ts';
+import { canonical, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
+import { isGroup, isPod } from './definition.ts';
+import { closeHoles, editField } from './edit-fields.ts';
+import { fitTypes, type Misfit } from './fit-types.ts';
+import type { Json } from './map-strings.ts';
+
+type Definition = Readonly<Record<string, unknown>>;
+
+/** The patches that matched a definition, each with those of its paths that matched a field. */
+export type PatchUsage = Map<Patch, Set<string>>;
+
+export interface PatchOptions {
+  /** Collects what matched. */
+  usage?: PatchUsage;
+  /** Gives a second id by which patches find an app, such as its id with the placeholders filled in. */
+  aliasOf?: (id: string) => string;
+  /** Fills in a value of `set`, for definitions that aren't rendered afterwards. */
+  renderValue?: (value: Json) => Json;
+}
+
+/** Applies patches to a file's content: an app, a pod, a group or a list of them. Anything else is returned as it is. */
+export function patchDocument(document: Json, patches: readonly Patch[], options: PatchOptions = {}): Json {
+  const visit = (value: unknown, base: string): unknown => {
+    if (Array.isArray(value)) return value.map((entry) => visit(entry, base));
+    if (!isObject(value) || typeof value.id !== 'string') return value;
+    const id = canonical(value.id, base);
+    if (!isGroup(value)) return patchApp(value, id, patches, options);
+    const kinds = ['apps', 'pods', 'groups'].filter((kind) => kind in value);
+    const members = Object.fromEntries(kinds.map((kind) => [kind, visit(value[kind], id)]));
+    return { ...patchApp(value, id, patches.filter(isForGroups), options), ...members };
+  };
+  return patches.length === 0 ? document : (visit(document, rootPath) as Json);
+}
+
+/** A patch changes a group only if it names the group without a wildcard, and changes nothing but fields of groups. */
+function isForGroups({ app, set = {}, remove = [] }: Patch): boolean {
+  const paths = [...Object.keys(set), ...remove];
+  return !String(app).includes('*') && paths.every((path) => /^(id|dependencies|enforceRole)\b/.test(path));
+}
+
+/**
+ * Applies the matching patches to one app or pod, in their order, without changing the arguments.
+ * @param id its absolute id as written; patches find it by this id even after one of them has replaced it
+ */
+export function patchApp(
+  app: Definition,
+  id: string,
+  patches: readonly Patch[],
+  options: PatchOptions = {},
+): Definition {
+  const ids = [id, options.aliasOf?.(id) ?? id];
+  return patches
+    .filter((patch) => [patch.app].flat().some((pattern) => ids.some((each) => matchesId(pattern, each))))
+    .reduce((patched, patch) => applyPatch(patched, patch, options), app);
+}
+
+/** `*` stands for any characters, so `/shop/*` includes subgroups, as in Marathon's `GET /v2/apps/shop/*`. */
+function matchesId(pattern: string, id: string): boolean {
+  const [first = '', ...others] = (pattern.startsWith('*') ? pattern : canonical(pattern)).split('*');
+  const last = others.pop();
+  if (last === undefined) return id === first;
+  let end = first.length;
+  for (const part of others) {
+    const start = id.indexOf(part, end);
+    if (start < 0) return false;
+    end = start + part.length;
+  }
+  return id.startsWith(first) && id.slice(end).endsWith(last);
+}
+
+/** Removes first, so that `set` can fill a field anew. As in JSON Merge Patch, setting null removes, too. */
+function applyPatch(
+  app: Definition,
+  patch: Patch,
+  { usage, renderValue = (value) => value }: PatchOptions,
+): Definition {
+  const usedPaths = usage?.get(patch) ?? new Set<string>();
+  usage?.set(patch, usedPaths);
+  const edit = (target: Definition, path: string, value: unknown) => {
+    const changed = editField(target, stepsFor(app, path), value);
+    if (changed.length > 0) usedPaths.add(path);
+    return changed;
+  };
+  // Unlike `structuredClone`, this copy separates the values that a YAML alias shares.
+  const reduced = closeHoles(app);
+  for (const path of patch.remove ?? []) edit(reduced, path, undefined);
+  const patched = closeHoles(reduced);
+  const changed = Object.entries(patch.set ?? {}).flatMap(([path, value]) =>
+    edit(patched, path, renderValue(value as Json) ?? undefined),
+  );
+  const isChanged = ({ path }: Misfit) => changed.some((keys) => keys.every((key, i) => key === String(path[i])));
+  const fitted = fitTypes(patched as Json, (misfit) => (isChanged(misfit) ? convertValue(misfit) : misfit.value));
+  return closeHoles(fitted as Definition);
+}
+
+/** Pods have other names for the two fields that a patch for several apps most often sets. */
+function stepsFor(app: Definition, path: string): PathStep[] {
+  const podPath = path.replace(/^instances$/, 'scaling.instances').replace(/^env\b/, 'environment');
+  return parseFieldPath(isPod(app) ? podPath : path) ?? [];
+}
+
+/** Gives a value the type that Marathon wants: `env.PORT: 8080` is text, and `cpus: 0.50` is a number. */
+function convertValue({ value, wanted }: Misfit): Json {
+  if (value === null) return value;
+  if (wanted === 'string') return String(value);
+  if (wanted === 'boolean') return /^(true|false)$/.test(String(value)) ? value === 'true' : value;
+  return /\d/.test(String(value)) && Number.isFinite(Number(value)) ? Number(value) : value;
+}
+
+/** Warnings about the patches that matched no app, and about the paths that matched no field of any app. */
+export function describeUnusedPatches(patches: readonly Patch[], usage: PatchUsage): string[] {
+  return patches.flatMap((patch, i) => {
+    const name = `patches[${i}] (${[patch.app].flat().join(', ')})`;
+    const usedPaths = usage.get(patch);
+    if (!usedPaths) return [`${name} matches no app`];
+    const paths = [...(patch.remove ?? []), ...Object.keys(patch.set ?? {})];
+    return paths.filter((path) => !usedPaths.has(path)).map((path) => `${name}: ${path} matches nothing`);
+  });
+}
