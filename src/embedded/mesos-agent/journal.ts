@@ -4,7 +4,7 @@ import { type Build, thisBuild } from '../../support/build.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files.ts';
 import type { Logger } from '../../support/logger.ts';
-import { type AgentRecords, apply, type Entry, emptyRecords, entriesOf } from './records.ts';
+import { type AgentRecords, apply, type Entry, emptyRecords, entriesOf, reopenExecutorsWithTasks } from './records.ts';
 
 /** The agent's checkpoint: a file of entries, one JSON document on each line, and the state that they result in. */
 export interface Journal {
@@ -37,6 +37,7 @@ const retryMs = 1000;
  */
 export function openJournal(path: string, log: Logger, maxCompletedExecutors: number): Journal {
   const records = recover(path, log, maxCompletedExecutors);
+  reopenExecutorsWithTasks(records);
   mkdirSync(dirname(path), { recursive: true });
   let size = 0;
   let limit = compactFrom;

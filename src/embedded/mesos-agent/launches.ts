@@ -39,7 +39,7 @@ function launchOnExecutor(agent: Agent, framework: AgentFramework, info: TaskInf
     agent.context.log.error('executor refused', { executor: eid, refusal });
     return;
   }
-  const known = framework.executors.get(eid);
+  const known = findLiveExecutor(framework, eid);
   const executor = known ?? addExecutor(agent, framework, wanted, 'custom');
   const task = addTask(agent, executor, info, executor.containerId);
   if (!known) startProgram(agent, executor, framework.info);
@@ -61,7 +61,8 @@ export function launchGroup(agent: Agent, message: MasterMessage & { type: 'LAUN
   }
   log.info('launching task group', { executor: eid, tasks: message.tasks.length, framework: framework.id });
   const executor =
-    framework.executors.get(eid) ?? addExecutor(agent, framework, { type: 'DEFAULT', ...message.executor }, 'default');
+    findLiveExecutor(framework, eid) ??
+    addExecutor(agent, framework, { type: 'DEFAULT', ...message.executor }, 'default');
   const group = uuidFrom(random);
   const added = message.tasks.map((info) => addTask(agent, executor, info, uuidFrom(random), group));
   for (const task of added) startTask(agent, task, executor);
@@ -85,6 +86,15 @@ export function learnFramework({ journal, context }: Agent, info: FrameworkInfo)
 function refuseTask({ journal }: Agent, frameworkId: string, info: TaskInfo): string | undefined {
   const isHere = () => findTask(journal.records, frameworkId, info.task_id.value) !== undefined;
   return refuseId(info.task_id?.value) ?? (isHere() ? 'a task with this id exists already' : undefined);
+}
+
+/**
+ * An ended executor stays in the records until its last statuses are acknowledged, and can't run anything. Upstream drops
+ * a task that arrives in that time; here it gets a new executor, so that restarting a node causes no failure.
+ */
+function findLiveExecutor(framework: AgentFramework, id: string): AgentExecutor | undefined {
+  const executor = framework.executors.get(id);
+  return executor?.endedAt === undefined ? executor : undefined;
 }
 
 function addExecutor(agent: Agent, framework: AgentFramework, info: ExecutorInfo, kind: ExecutorKind): AgentExecutor {

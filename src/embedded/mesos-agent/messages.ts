@@ -5,7 +5,15 @@ import { messageOf, valueOr } from '../../support/errors.ts';
 import { type Agent, sendToMaster } from './agent.ts';
 import { killOnCustom, shutdownCustom, tellCustom } from './executors/custom-executors.ts';
 import { launch, launchGroup, learnFramework } from './launches.ts';
-import { type AgentExecutor, type AgentFramework, findExecutor, findTask, isDone, tasksOf } from './records.ts';
+import {
+  type AgentExecutor,
+  type AgentFramework,
+  findExecutor,
+  findExecutorOfTask,
+  findTask,
+  isDone,
+  tasksOf,
+} from './records.ts';
 import { closeIfOver, endFrameworkIfIdle } from './tasks/tasks.ts';
 import { deleteVolume, destroyedVolumes, persistentPath } from './tasks/volumes.ts';
 import { discard, goesToTrash } from './trash/trash.ts';
@@ -106,7 +114,7 @@ function acknowledge(agent: Agent, message: MasterMessage & { type: 'ACKNOWLEDGE
   const tid = message.task_id.value;
   const task = findTask(journal.records, fid, tid);
   if (!task || task.pending[0]?.uuid !== message.uuid) return;
-  const executor = findExecutor(journal.records, task);
+  const executor = findExecutorOfTask(journal.records, task);
   journal.record({ k: 'ack', fid, tid, uuid: message.uuid });
   updates.acknowledged(task);
   if (executor?.kind === 'custom')

@@ -37,6 +37,7 @@ export interface DestroyedVolume {
 export interface AgentFramework {
   id: string;
   info: FrameworkInfo;
+  /** By id. An ended executor whose id is in use again waits for its last acknowledgements under its container's id. */
   executors: Map<string, AgentExecutor>;
   completedExecutors: AgentExecutor[];
 }
@@ -158,7 +159,11 @@ const changes: {
     if (records.completedFrameworks.length > maxCompletedFrameworks) records.completedFrameworks.shift();
   },
   executor(records, { kind, info, fid: frameworkId, container: containerId, directory, endedAt }) {
-    records.frameworks.get(frameworkId)?.executors.set(info.executor_id.value, {
+    const executors = records.frameworks.get(frameworkId)?.executors;
+    const id = info.executor_id.value;
+    const predecessor = executors?.get(id);
+    if (predecessor) executors?.set(predecessor.containerId, predecessor).delete(id);
+    executors?.set(id, {
       kind,
       info,
       frameworkId,
@@ -225,7 +230,7 @@ function acknowledge(records: AgentRecords, { fid, tid, uuid }: Of<'ack'>, maxCo
   const task = findTask(records, fid, tid);
   if (!framework || !task || task.pending[0]?.uuid !== uuid) return;
   task.pending.shift();
-  const executor = framework.executors.get(task.executorId);
+  const executor = findExecutorOfTask(records, task);
   if (!executor || task.pending.length > 0 || !isTerminal(stateOf(task))) return;
   executor.tasks.delete(tid);
   executor.completedTasks.push(task);
@@ -244,7 +249,7 @@ function completeIfDone(framework: AgentFramework, executor: AgentExecutor, limi
 }
 
 function complete(framework: AgentFramework, executor: AgentExecutor, limit: number): void {
-  framework.executors.delete(executor.info.executor_id.value);
+  if (!framework.executors.delete(executor.containerId)) framework.executors.delete(executor.info.executor_id.value);
   executor.completedTasks.push(...executor.tasks.values());
   executor.tasks.clear();
   framework.completedExecutors.push(executor);
@@ -295,12 +300,26 @@ export function findTask(records: AgentRecords, frameworkId: string, taskId: str
   return undefined;
 }
 
-/** The executor of a task, or the one with these ids. */
+/** The executor that holds a task, even if a later one has taken its id. */
+export function findExecutorOfTask(records: AgentRecords, task: AgentTask): AgentExecutor | undefined {
+  const holdsTask = (executor: AgentExecutor) => executor.tasks.get(task.info.task_id.value) === task;
+  return [...(records.frameworks.get(task.frameworkId)?.executors.values() ?? [])].find(holdsTask);
+}
+
+/** The latest executor with these ids. */
 export function findExecutor(
   records: AgentRecords,
   { frameworkId, executorId }: Pick<AgentTask, 'frameworkId' | 'executorId'>,
 ): AgentExecutor | undefined {
   return records.frameworks.get(frameworkId)?.executors.get(executorId);
+}
+
+/**
+ * Reopens ended executors that have unfinished tasks, so that recovery finds out whether these run. Agents up to 0.2.0
+ * launched tasks on executors that had ended.
+ */
+export function reopenExecutorsWithTasks(records: AgentRecords): void {
+  for (const executor of executorsOf(records)) if (![...executor.tasks.values()].every(isDone)) delete executor.endedAt;
 }
 
 /** The task's state; TASK_STAGING before its first status. */

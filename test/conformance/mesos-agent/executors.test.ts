@@ -1,12 +1,19 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { journalPath } from '../../../src/embedded/mesos-agent/journal.ts';
 import { fromProtobuf, toProtobuf } from '../../../src/protocols/mesos/protobuf-form.ts';
-import type { ExecutorEvent, ExecutorInfo, TaskInfo, TaskStatus } from '../../../src/protocols/mesos/types.ts';
+import {
+  type ExecutorEvent,
+  type ExecutorInfo,
+  isTerminal,
+  type TaskInfo,
+  type TaskStatus,
+} from '../../../src/protocols/mesos/types.ts';
 import { createRecordDecoder } from '../../../src/protocols/recordio.ts';
 import { httpStream } from '../../../src/support/http-client.ts';
 import { startDriver } from '../../support/libprocess.ts';
-import { findTaskProcesses } from '../../support/task-processes.ts';
+import { findTaskProcesses, killTasks } from '../../support/task-processes.ts';
 import {
   commandTask,
   type FakeMaster,
@@ -125,6 +132,53 @@ describe('a task group', () => {
     await master.update('pod-4.b', 'TASK_KILLED');
     expect(master.statesOf('pod-4.b')).toEqual(['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_KILLED']);
     expect(await processesOf('pod-4')).toEqual([]);
+  });
+
+  /** Leaves an executor that has ended, and whose task's last status isn't acknowledged. */
+  async function endUnacknowledged(id: string): Promise<TaskStatus> {
+    launch(id, [commandTask(`${id}.1`, 'sleep 1000')]);
+    await master.update(`${id}.1`, 'TASK_RUNNING');
+    master.acknowledge = false;
+    master.kill(`${id}.1`);
+    const { task_id, uuid = '' } = await master.update(`${id}.1`, 'TASK_KILLING');
+    master.send({ type: 'ACKNOWLEDGE', framework_id, task_id, uuid });
+    const killed = await master.update(`${id}.1`, 'TASK_KILLED');
+    master.acknowledge = true;
+    return killed;
+  }
+
+  test('gets a new executor if the last one with that id has ended and awaits an acknowledgement', async () => {
+    const killed = await endUnacknowledged('pod-5');
+    launch('pod-5', [commandTask('pod-5.2', 'sleep 1000')]);
+    const running = await master.update('pod-5.2', 'TASK_RUNNING');
+    const executorOf = (status: TaskStatus) => status.container_status?.container_id?.parent;
+    expect(executorOf(running)).not.toEqual(executorOf(killed));
+
+    await agent.service.stop();
+    agent = await startAgent(master, work.path, flags);
+    await agent.service.ready;
+    expect(master.registrations.at(-1)!.tasks.map(({ info }) => info.task_id.value)).toEqual(['pod-5.1', 'pod-5.2']);
+    master.kill('pod-5.2');
+    await master.update('pod-5.2', 'TASK_KILLED');
+    expect(await processesOf('pod-5')).toEqual([]);
+    await expect.poll(async () => (await agent.get('/state')).json).toMatchObject({ frameworks: [] });
+  });
+
+  test.each([
+    { id: 'pod-6', outcome: 'can be killed', isAlive: true },
+    { id: 'pod-7', outcome: 'is reported as ended if its process is gone', isAlive: false },
+  ])('that an earlier release launched on an ended executor $outcome', async ({ id, isAlive }) => {
+    launch(id, [commandTask(`${id}.a`, 'sleep 1000')]);
+    await master.update(`${id}.a`, 'TASK_RUNNING');
+    await agent.service.stop();
+    const ended = { k: 'executor-end', fid: framework_id.value, eid: id, at: Date.now() };
+    await appendFile(journalPath(work.path), `${JSON.stringify(ended)}\n`);
+    if (!isAlive) await killTasks([work.path]);
+    agent = await startAgent(master, work.path, flags);
+    await agent.service.ready;
+    if (isAlive) master.kill(`${id}.a`);
+    await master.update(`${id}.a`, ({ state }) => isTerminal(state));
+    expect(await processesOf(id)).toEqual([]);
   });
 });
 
