@@ -7,7 +7,7 @@ import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
 import { deployGroup } from './groups.ts';
 import { newCluster, type Step } from './known.ts';
-import { deployPod } from './pods.ts';
+import { deployDataPod, deployPod } from './pods.ts';
 import { seesEverything } from './sights.ts';
 import { createUser, type Machine, type User } from './user.ts';
 
@@ -32,6 +32,7 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
       ...kinds.map((kind) => deploy(known, preparing, kind, 2)),
       deployGroup(known, preparing, 2),
       deployPod(known, preparing, 1),
+      deployDataPod(known, preparing),
       addEntry(known, preparing),
     ];
     for (const result of await Promise.allSettled(all)) if (result.status === 'rejected') throw result.reason;

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { idle, isUp, type Known, most, type Step, small, step, write } from './known.ts';
+import { seesEverything } from './sights.ts';
 import type { User } from './user.ts';
 
 /** A group of two apps, one of which needs the other. */
@@ -39,6 +40,20 @@ export const correctingGroup: fc.Arbitrary<Step> = fc.constant(
     known.runs.set(db, { version, instances: 1 }).set(web, { version, instances });
   }),
 );
+
+/** A failed deployment of the group is rolled back, also if it has removed one of the apps. */
+export function rollBackGroup(change: 'breaks one app' | 'breaks one app and removes the other'): Step {
+  return step(`deploy --rollback of a group that ${change}`, exists, async (known, user) => {
+    const version = ++known.changes;
+    const onlyDb = { id, apps: [{ ...small, id: 'db', cmd: 'exit 1' }] };
+    const file =
+      change === 'breaks one app'
+        ? await define(user, version, known.runs.get(web)!.instances, 'exit 1')
+        : await write(user, 'shop.json', onlyDb);
+    await user.fails(7, 'deploy', file, '--rollback', '--yes');
+    await seesEverything(known, user);
+  });
+}
 
 export const removingGroup: fc.Arbitrary<Step> = fc.constant(
   step('remove the group', exists, async (known, user) => {

@@ -5,7 +5,8 @@ import { goingThrough, laptopConditions } from './conditions.ts';
 import { playDay } from './day.ts';
 import type { Step } from './known.ts';
 import { canHaveLaptop } from './laptop.ts';
-import { steps } from './steps.ts';
+import { repairBy, stopAndStart } from './nodes.ts';
+import { slowSteps, steps } from './steps.ts';
 import { trashSteps } from './trash.ts';
 import type { Machine } from './user.ts';
 
@@ -29,7 +30,7 @@ const title = 'whatever a user does, and whichever node is lost meanwhile, the c
 if (seconds > 0)
   test(title, { timeout: 0 }, async () => {
     const machine = inDocker ? 'docker' : noLaptop ? 'process' : 'laptop';
-    const choice = [...steps, ...trashSteps, ...(noLaptop ? [] : Array(12).fill(laptopConditions))];
+    const choice = [...steps, ...slowSteps, ...trashSteps, ...(noLaptop ? [] : Array(12).fill(laptopConditions))];
     const end = performance.now() + seconds * 1000;
     for (let seed = firstSeed; performance.now() < end; seed++) {
       process.stdout.write(`seed ${seed}\n`);
@@ -39,6 +40,10 @@ if (seconds > 0)
 else {
   // These short days have steps of all kinds.
   test.each([8, 24, 86])(`${title}: seed %i`, { timeout: 0 }, (seed) => playAtRandom('process', seed, steps, 8));
+
+  test('a pod with volumes runs after its node was missed, and after the next restart', { timeout: 0 }, () =>
+    playDay('process', [stopAndStart('nothing', 'when it is missed'), repairBy('restart')]),
+  );
 
   test.skipIf(noLaptop)('a cluster recovers by itself from a lost network and a full disk', { timeout: 0 }, () =>
     playDay('laptop', [

@@ -63,12 +63,33 @@ async function repaired(known: Known, user: User): Promise<void> {
 
 const always = () => true;
 
-export const repairing: fc.Arbitrary<Step> = fc.constantFrom('up', 'start', 'restart').map((command) =>
-  step(command, always, async (known, user) => {
+export function repairBy(command: 'up' | 'start' | 'restart'): Step {
+  return step(command, always, async (known, user) => {
     await user.does(command, ...(command === 'up' ? ['--no-samples'] : []));
     await repaired(known, user);
-  }),
-);
+  });
+}
+
+export const repairing: fc.Arbitrary<Step> = fc.constantFrom('up', 'start', 'restart').map(repairBy);
+
+/** Stops a node and starts it again, at once or when the master has given up its agent. */
+export function stopAndStart(leader: (typeof leaders)[number], when: 'at once' | 'when it is missed'): Step {
+  return step(`stop the node that leads ${leader}, and start it ${when}`, isWhole, async (known, user) => {
+    const node = await user.nodeThatLeads(leader);
+    await user.does('stop', node);
+    if (when === 'when it is missed')
+      await user.sees(`the loss of ${node}`, async () => {
+        const state = await user.asks<{ slaves: []; recovered_slaves: [] }>('MESOS_MASTER_URL', '/state');
+        return state.slaves.length + state.recovered_slaves.length < 3 ? undefined : 'the master waits for it';
+      });
+    await user.does('start', node);
+    await repaired(known, user);
+  });
+}
+
+export const stoppingAndStarting: fc.Arbitrary<Step> = fc
+  .tuple(leader, fc.constantFrom('at once', 'when it is missed'))
+  .map(([leader, when]) => stopAndStart(leader, when));
 
 export const enlarging: fc.Arbitrary<Step> = fc.constant(
   step('up with larger agents', always, async (known, user) => {

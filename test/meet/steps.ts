@@ -1,9 +1,19 @@
+import fc from 'fast-check';
 import { deploying, removing, restarting, scaling } from './apps.ts';
 import { addingEntry, removingEntry } from './catalog.ts';
-import { correctingGroup, deployingGroup, removingGroup } from './groups.ts';
+import { correctingGroup, deployingGroup, removingGroup, rollBackGroup } from './groups.ts';
 import { runningJob } from './jobs.ts';
-import { enlarging, interrupting, looking, losing, meeting, repairing, stopping } from './nodes.ts';
-import { deployingPod, removingPod, scalingPod } from './pods.ts';
+import {
+  enlarging,
+  interrupting,
+  looking,
+  losing,
+  meeting,
+  repairing,
+  stopping,
+  stoppingAndStarting,
+} from './nodes.ts';
+import { deployingDataPod, deployingPod, removingDataPod, removingPod, scalingPod } from './pods.ts';
 import { rollingBack } from './rollbacks.ts';
 
 /** Everything that a user may do at any time; what is here twice happens twice as often. */
@@ -33,4 +43,14 @@ export const steps = [
   interrupting,
   stopping,
   looking,
+];
+
+/** Steps that take too long for the short days. */
+export const slowSteps = [
+  stoppingAndStarting,
+  stoppingAndStarting,
+  stoppingAndStarting,
+  fc.constant(deployingDataPod),
+  fc.constant(removingDataPod),
+  fc.constantFrom(rollBackGroup('breaks one app'), rollBackGroup('breaks one app and removes the other')),
 ];

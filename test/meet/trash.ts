@@ -44,7 +44,7 @@ const restoring = step('restore the oldest data in the trash', hasTrash, async (
   await user.does('trash', 'restore', app, '--id', id, '--timeout', '900');
   known.trash.delete(id);
   await noteRemoved(known, user, app);
-  known.runs.set(app, { ...run, version, instances: 1 });
+  known.runs.set(app, { ...run, version, instances: run.isPod ? run.instances : 1 });
   await user.sees(`the restored data of ${app}`, async () => {
     const { stdout } = await user.does('exec', app, '--', 'head', '-n1', 'data/rows');
     return stdout.trim() === `${run.firstRow}` ? undefined : `begins with ${stdout} instead of ${run.firstRow}`;

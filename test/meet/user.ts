@@ -3,6 +3,7 @@ import { sleep } from '../../src/support/retry.ts';
 import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import { createLaptop, type Laptop } from './laptop.ts';
+import { findTaskWithoutProcess } from './processes.ts';
 
 /** Commands whose usual time limit is too short for a machine with ten times too much to do. */
 const patient: ReadonlySet<string | undefined> = new Set(['deploy', 'scale', 'restart-app', 'remove']);
@@ -23,7 +24,7 @@ export interface User {
   readonly laptop: Laptop | undefined;
   /** Prints what has been done, if the run is by hand. */
   notes(text: string): void;
-  /** Runs a command that has to succeed. */
+  /** Runs a command that has to succeed, and checks that each task that is then reported as running has a process. */
   does(...args: string[]): Promise<Result>;
   /** Runs a command that has to end with that code. */
   fails(code: number, ...args: string[]): Promise<Result>;
@@ -58,7 +59,14 @@ export async function createUser(machine: Machine): Promise<User> {
     notes(text) {
       if (process.env.DEVCLUSTER_MEET_SECONDS) process.stdout.write(`  ${text}\n`);
     },
-    does: (...args) => user.fails(0, ...args),
+    async does(...args) {
+      const result = await user.fails(0, ...args);
+      const isOff = args[0] === 'down' || args.join(' ') === 'stop';
+      // A task that has just ended is reported as running for a moment. Containers' processes may be in another machine.
+      if (!isOff && machine !== 'docker')
+        await user.sees(`after ${args.join(' ')}`, () => findTaskWithoutProcess(user));
+      return result;
+    },
     async fails(code, ...args) {
       const result = await place.run(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
       services = undefined;
