@@ -1,4 +1,5 @@
 import type { Labels } from '../../protocols/marathon/types.ts';
+import { labelKey, parseBoolean, parseNames, parsePathRule } from '../../protocols/marathon-lb/labels.ts';
 import type { Manifest, Say } from './manifest.ts';
 import { byProtocol, declaredPorts, type Port } from './ports.ts';
 import { valueWithoutSecrets } from './secrets.ts';
@@ -10,12 +11,12 @@ const isHost = (text: string) =>
 export function ingressOf(name: string, own: Labels, labels: Labels, ports: readonly Port[], say: Say): Manifest[] {
   const handled = new Set(['HAPROXY_GROUP']);
   const rules = declaredPorts(ports).flatMap((port, i) => {
-    const key = (suffix: string) => `HAPROXY_${i}_${suffix}`;
-    const given = labels[key('VHOST')]?.split(',').map((host) => host.trim().toLowerCase()) ?? [];
+    const key = (suffix: string) => labelKey(i, suffix);
+    const given = parseNames(labels[key('VHOST')]);
     const hosts = given.filter(isHost);
     if (hosts.length === 0) return [];
     for (const suffix of ['VHOST', 'PATH', 'ENABLED']) handled.add(key(suffix));
-    if (!/^(true|t|yes|y)$/i.test(labels[key('ENABLED')] ?? 'true')) {
+    if (!parseBoolean(labels[key('ENABLED')] ?? 'true')) {
       say('labels', `${key('ENABLED')} is off, so the Ingress has no rule for ${hosts.join()}.`);
       return [];
     }
@@ -49,28 +50,24 @@ function sayLeftOut(key: string, value: string, say: Say): void {
   );
 }
 
-/** Without HAProxy's quotes and escapes, and without what Kubernetes refuses in a prefix. */
-const isPrefix = (word: string) => word.startsWith('/') && !/["'\\#]|\/\/|\/\.\.?(\/|$)|%2f/i.test(word);
+/** Kubernetes refuses some prefixes that HAProxy takes. */
+const isPrefix = (word: string) => !/\/\/|\/\.\.?(\/|$)|%2f/i.test(word);
 
-/**
- * The prefixes of a `HAPROXY_{n}_PATH`, which has the arguments of HAProxy's `path_beg`: flags, then paths. What isn't
- * understood gives none, so that no more is exposed than before.
- */
+/** The prefixes of a `HAPROXY_{n}_PATH`. What isn't understood gives none, so that no more is exposed than before. */
 function pathsOf(key: string, value: string | undefined, say: Say): string[] {
   if (!value) return ['/'];
-  const [, flags = '', rest = ''] = /^((?:(?:-i|-m\s+beg|--)\s+)*)(.*)$/s.exec(value.trim()) ?? [];
-  const paths = rest.split(/\s+/);
-  if (!paths.every(isPrefix)) {
+  const rule = parsePathRule(value);
+  if (!rule?.prefixes.every(isPrefix)) {
     say('labels', `${key}=${value} is no list of path prefixes, so the Ingress has no rule for that port: write one.`);
     return [];
   }
-  if (flags.includes('-i'))
+  if (rule.ignoresCase)
     say('labels', `${key} ignored case, and the Ingress doesn't: add the other spellings that clients use.`);
-  const partial = paths.find((path) => !path.endsWith('/'));
+  const partial = rule.prefixes.find((path) => !path.endsWith('/'));
   if (partial)
     say(
       'labels',
       `${key} also matched ${partial}x. The Ingress matches whole segments: add such paths if there are any.`,
     );
-  return [...new Set(paths)];
+  return [...new Set(rule.prefixes)];
 }

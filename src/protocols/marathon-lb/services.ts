@@ -1,0 +1,70 @@
+/** What marathon-lb serves for an app. Source: `get_apps` and `config` in marathon_lb.py, commit 9e669ec. */
+import type { AppDefinition } from '../marathon/types.ts';
+import { labelKey, type PathRule, parseBoolean, parseNames, parsePathRule, readLabel } from './labels.ts';
+
+/** The fields of a normalized definition, or of an app in Marathon's responses, that decide about its services. */
+export type BalancedApp = Pick<AppDefinition, 'id'> &
+  Partial<Pick<AppDefinition, 'labels' | 'container' | 'portDefinitions' | 'healthChecks'>>;
+
+/** One port of an app, as the load balancer serves it. */
+export interface Service {
+  appId: string;
+  /** The port's position among the app's ports, from 0. */
+  index: number;
+  /** The service port. It is 0 until Marathon has assigned one. */
+  port: number;
+  /** An empty `HAPROXY_{n}_FRONTEND_HEAD` keeps the service port closed. */
+  opensPort: boolean;
+  mode: 'http' | 'tcp';
+  /** In lowercase. */
+  virtualHosts: string[];
+  /** Without a rule, the service gets all paths of its virtual hosts. */
+  path: PathRule | undefined;
+  /** Of several services that match a request, the heaviest gets it. */
+  weight: number;
+  redirectsToHttps: boolean;
+  isSticky: boolean;
+  usesHsts: boolean;
+  /** A prefix that is removed from the paths of requests. */
+  strippedPrefix: string | undefined;
+  /** Where requests for `/` are redirected. */
+  rootRedirect: string | undefined;
+}
+
+/** The services of an app: its enabled ports that belong to any group. */
+export function listServices(app: BalancedApp): Service[] {
+  const { labels = {} } = app;
+  const mappings = app.container?.portMappings ?? [];
+  const ports =
+    mappings.length > 0 ? mappings.map((each) => each.servicePort) : app.portDefinitions?.map((p) => p.port);
+  return (ports ?? []).flatMap((port, index) => {
+    const groups = parseNames(readLabel(labels, index, 'GROUP') || labels.HAPROXY_GROUP);
+    const isEnabled = parseBoolean(readLabel(labels, index, 'ENABLED') ?? 'true');
+    return groups.length > 0 && isEnabled ? [readService(app, index, port)] : [];
+  });
+}
+
+function readService(app: BalancedApp, index: number, servicePort: number): Service {
+  const { labels = {} } = app;
+  const read = (name: string) => readLabel(labels, index, name);
+  const path = parsePathRule(read('PATH') ?? '');
+  // A path that isn't understood must not give the service all requests for its hosts.
+  const virtualHosts = labels[labelKey(index, 'PATH')] && !path ? [] : parseNames(read('VHOST'));
+  const check = app.healthChecks?.find(({ port, portIndex }) => port || portIndex === index);
+  const defaultMode = read('VHOST') || check?.protocol === 'HTTP' ? 'http' : 'tcp';
+  return {
+    appId: app.id,
+    index,
+    port: Number(read('PORT') ?? servicePort),
+    opensPort: read('FRONTEND_HEAD') === undefined,
+    mode: (read('MODE')?.toLowerCase() as Service['mode'] | undefined) ?? defaultMode,
+    virtualHosts,
+    path,
+    weight: Number(read('BACKEND_WEIGHT') ?? 0) || (path ? 1 : 0),
+    redirectsToHttps: parseBoolean(read('REDIRECT_TO_HTTPS') ?? ''),
+    isSticky: parseBoolean(read('STICKY') ?? ''),
+    usesHsts: parseBoolean(read('USE_HSTS') ?? ''),
+    strippedPrefix: read('HTTP_BACKEND_PROXYPASS_PATH') || undefined,
+    rootRedirect: read('HTTP_BACKEND_REDIR') || undefined,
+  };
+}
