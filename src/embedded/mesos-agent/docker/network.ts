@@ -108,15 +108,20 @@ export function publish(request: ContainerRequest, forwards: readonly Forward[],
   request.HostConfig.PortBindings = bindings;
 }
 
-/** Adds the agent's DNS servers for a container with a network of its own. */
+/**
+ * Adds the agent's DNS settings for a container with a network of its own, unless it names its own servers. Upstream
+ * also leaves the servers out for a container with only a search domain or an option, but there Docker then uses the
+ * agent's resolv.conf, whereas here it would use the host machine's, which doesn't name Mesos-DNS.
+ */
 export function addDns(request: ContainerRequest, network: ContainerNetwork, known: readonly ContainerDns[]): void {
-  if (network.shared) return;
+  const { Dns, DnsSearch, DnsOptions } = request.HostConfig;
+  if (network.shared || Dns) return;
   const fits = known.filter(({ mode }) => mode === network.kind);
   const found = fits.findLast(({ name }) => name === network.mode) ?? fits.findLast(({ name }) => name === undefined);
   if (!found) return;
   Object.assign(request.HostConfig, {
     Dns: [...found.nameservers],
-    DnsSearch: [...found.search],
-    DnsOptions: [...found.options],
+    DnsSearch: DnsSearch ?? [...found.search],
+    DnsOptions: DnsOptions ?? [...found.options],
   });
 }

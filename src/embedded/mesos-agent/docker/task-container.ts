@@ -71,7 +71,7 @@ export function taskContainer(task: TaskInfo, context: TaskContainerContext): Ta
   const rejected = problems.find(({ effect }) => effect === 'rejected');
   if (rejected)
     throw new RequestError(`Invalid Docker parameter '--${rejected.key}=${rejected.value}': ${rejected.reason}`);
-  if (!hasDns(container)) addDns(request, network, context.dns);
+  addDns(request, network, context.dns);
   Object.assign(request.Labels, context.labels);
   return { request, network, forwards };
 }
@@ -168,9 +168,4 @@ function forwardsOf(task: TaskInfo, container: ContainerInfo, network: Container
       throw new RequestError(`The protocol '${protocol}' of port ${host_port} is neither 'tcp' nor 'udp'`);
     return { protocol, hostPort: host_port, containerPort: container_port };
   });
-}
-
-function hasDns(container: ContainerInfo): boolean {
-  const names = ['dns', 'dns-search', 'dns-opt', 'dns-option'];
-  return container.docker?.parameters?.some(({ key }) => names.includes(key)) ?? false;
 }

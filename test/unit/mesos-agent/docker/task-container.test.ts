@@ -166,6 +166,11 @@ describe('the network', () => {
       hostConfig(task({ image: 'i', network: 'BRIDGE', parameters }), context);
     expect(bridge([])).toMatchObject({ Dns: ['10.0.0.1'], DnsSearch: ['s'], DnsOptions: ['ndots:2'] });
     expect(bridge([{ key: 'dns', value: '1.1.1.1' }])).toMatchObject({ Dns: ['1.1.1.1'] });
+    expect(bridge([{ key: 'dns-search', value: 'own' }])).toMatchObject({ Dns: ['10.0.0.1'], DnsSearch: ['own'] });
+    expect(bridge([{ key: 'dns-opt', value: 'ndots:1' }])).toMatchObject({
+      Dns: ['10.0.0.1'],
+      DnsOptions: ['ndots:1'],
+    });
     expect(hostConfig(user('any'), context).Dns).toEqual(['10.0.0.2']);
     expect(hostConfig(user('special'), context).Dns).toEqual(['10.0.0.3']);
     expect(hostConfig(task({ image: 'i' }), context).Dns).toBeUndefined();
