@@ -3,6 +3,8 @@ import { askDns, type DnsReply } from '../clients/dns.ts';
 import { notInCluster } from '../clients/http.ts';
 import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, Site } from '../plan/types.ts';
+import { isDcosName, isExtraName } from '../protocols/extra-names.ts';
+import { readSettings } from '../protocols/server-settings.ts';
 import { DevclusterError } from '../support/errors.ts';
 
 interface Cluster {
@@ -45,9 +47,11 @@ export async function lookUp(cluster: Cluster, name: string, type: RecordType): 
   throw failure;
 }
 
-/** Why a name outside the cluster's domain got SERVFAIL or REFUSED; undefined for all other replies. */
+/** Why an alias or a name outside the cluster's domain wasn't resolved; undefined if there is nothing to add. */
 export function explainFailure(cluster: Cluster, name: string, rcode: string): string | undefined {
   const { plan, site } = cluster;
+  const explanation = rcode === 'NOERROR' ? undefined : explainExtraName(plan, name.toLowerCase());
+  if (explanation) return explanation;
   if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
   if (!forwardingOf(plan).enabled)
     return site.resolvers?.length === 0
@@ -55,6 +59,15 @@ export function explainFailure(cluster: Cluster, name: string, rcode: string): s
       : 'Mesos-DNS forwards no names: externalOn is false in its flags.';
   const { upstream, hint } = describeUpstream(cluster, name);
   return `Mesos-DNS works, but got no usable answer from ${upstream}. ${hint}`;
+}
+
+function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
+  const { dcos, aliases = {} } = forwardingOf(plan).extraNames ?? {};
+  if (Object.hasOwn(aliases, name))
+    return `${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
+  if (!dcos && isDcosName(name))
+    return "DC/OS' names need `platform: dcos` in devcluster.yml, and the embedded Mesos-DNS.";
+  return undefined;
 }
 
 function describeUpstream({ plan, site }: Cluster, name: string): { upstream: string; hint: string } {
@@ -87,11 +100,13 @@ function forwardingOf(plan: ClusterPlan) {
     enabled: settings.externalon !== false,
     resolvers: settings.resolvers ?? ['8.8.8.8'],
     zones: settings.zoneresolvers ?? {},
+    extraNames: readSettings(service?.env ?? {}).extraNames,
   };
 }
 
 function isForwarded(plan: ClusterPlan, name: string): boolean {
-  return !isWithin(name, forwardingOf(plan).domain);
+  const { domain, extraNames } = forwardingOf(plan);
+  return !isWithin(name, domain) && !isExtraName(name, extraNames);
 }
 
 function isWithin(name: string, zone: string): boolean {

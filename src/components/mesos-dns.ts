@@ -1,5 +1,6 @@
 import { Resolver } from 'node:dns/promises';
 import { posix } from 'node:path';
+import { toVariables } from '../protocols/server-settings.ts';
 import { systemCode, valueOr } from '../support/errors.ts';
 import { type ComponentContext, namesForTasks, publishedAddress, servicePlan, zkUrl } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Sign } from './definition.ts';
@@ -36,12 +37,21 @@ function plan(context: ComponentContext): ServicePlan<Question> {
   const { host, port } = place.published.dns;
   return servicePlan('mesos-dns', context, {
     args: [`-config=${configFile}`],
-    env: namesForTasks(context),
+    env: { ...namesForTasks(context), ...extraNameVariables(context) },
     container: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
     files: [{ path: configFile, content: `${JSON.stringify(settings, undefined, 2)}\n` }],
     url,
     probe: { host, port, name: `leader.${config.network.domain}` },
   });
+}
+
+/** Only the embedded Mesos-DNS serves DC/OS' names, the load balancer's, and aliases. */
+function extraNameVariables({ config, control, engine }: ComponentContext): Record<string, string> {
+  const aliases = Object.entries(config.network.aliases ?? {}).map(([name, target]) => [name.toLowerCase(), target]);
+  const dcos = config.platform === 'dcos' ? { zookeepers: control.map(({ address }) => address) } : undefined;
+  const hasBalancer = config.loadBalancer === true;
+  if (engine !== 'embedded' || (!dcos && !hasBalancer && aliases.length === 0)) return {};
+  return toVariables({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
 }
 
 /** Resolvers that the user has configured don't depend on the machine's network. */

@@ -1,4 +1,5 @@
 import { type Component, components, componentTable, forApps, type PortName } from '../protocols/components.ts';
+import { validateAlias } from '../protocols/extra-names.ts';
 import { nodesOf } from './defaults.ts';
 import { isLeftOut } from './present.ts';
 import type { Engine, RawConfig } from './types.ts';
@@ -125,6 +126,23 @@ const oneListOfPorts: Rule = (raw) => {
   return isReplaced && raw.network?.fixedPorts?.length ? [{ path: ['network', 'fixedPorts'], message }] : [];
 };
 
+const maxAliases = 1000;
+
+const validAliases: Rule = (raw) => {
+  const aliases = Object.entries(raw.network?.aliases ?? {});
+  if (aliases.length > maxAliases)
+    return [
+      { path: ['network', 'aliases'], message: `has ${aliases.length} names; at most ${maxAliases} are allowed` },
+    ];
+  const names = aliases.map(([name]) => name.toLowerCase());
+  const domain = raw.network?.domain ?? 'mesos';
+  return aliases.flatMap(([name, target], i) => {
+    const isRepeated = names.indexOf(names[i]!) < i;
+    const message = isRepeated ? 'is given twice; DNS names ignore case' : validateAlias(names[i]!, target, domain);
+    return message === undefined ? [] : [{ path: ['network', 'aliases', name], message }];
+  });
+};
+
 const rules: readonly Rule[] = [
   uniqueNodeNames,
   oddControlNodes,
@@ -134,6 +152,7 @@ const rules: readonly Rule[] = [
   processRunsNoImages,
   reservedAttribute,
   oneListOfPorts,
+  validAliases,
 ];
 
 /** Checks rules that concern more than one key; `raw` has passed the schema. */

@@ -1,4 +1,5 @@
 import type { Budgets } from './budgets.ts';
+import type { ExtraNames } from './extra-names.ts';
 
 /**
  * The settings that only devcluster's own servers have. The real programs would refuse them as flags, so they are
@@ -23,6 +24,8 @@ export interface ServerSettings {
   hostsFile: string;
   /** With nameservers: the hosts file to use while the machine has no resolv.conf. */
   fallbackHosts: string;
+  /** DC/OS' names and the aliases, for Mesos-DNS. */
+  extraNames: ExtraNames;
   /** The cluster and node that an agent's tasks belong to; outside of a cluster, they run on the engine's own host. */
   cluster: string;
   node: string;
@@ -46,6 +49,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   nameservers: ['DEVCLUSTER_NAMESERVERS', words],
   hostsFile: ['DEVCLUSTER_HOSTS_FILE', String],
   fallbackHosts: ['DEVCLUSTER_FALLBACK_HOSTS', String],
+  extraNames: ['DEVCLUSTER_EXTRA_NAMES', JSON.parse],
   cluster: ['DEVCLUSTER_CLUSTER', String],
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],

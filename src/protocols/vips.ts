@@ -35,7 +35,7 @@ export interface Vip {
 
 /**
  * A name resolves to the addresses of its tasks or of their agents, or to the load balancer, which then listens on the
- * VIP's port. `reason` completes the sentence "The VIP isn't served, because …".
+ * VIP's port; on port 80 it treats the name as a virtual host. `reason` completes the sentence "The VIP isn't served, because …".
  */
 export type VipRoute =
   | { via: 'dns'; address: 'task' | 'agent' }
@@ -60,8 +60,8 @@ const reasons = {
   PORT_TAKEN: "its port differs from the task's, and is in use on the nodes",
 } as const;
 
-/** The balancer shares the nodes' addresses with the cluster's servers, and has four ports of its own. */
-const reservedPorts: readonly number[] = [...Object.values(standardPorts), 80, 443, 9090, 9091];
+/** The balancer shares the nodes' addresses with the cluster's servers, and has ports of its own. */
+const reservedPorts: readonly number[] = [...Object.values(standardPorts), 443, 9090, 9091];
 
 type DeclaredVip = Omit<Vip, 'route'>;
 
@@ -165,6 +165,8 @@ function isReachableAt(kind: 'taskPort' | 'hostPort', vip: DeclaredVip, sameName
 function routeThroughBalancer(vip: DeclaredVip, translated: readonly DeclaredVip[], options: VipOptions): VipRoute {
   if (!vip.backends.some(({ protocol }) => protocol.includes('tcp'))) return unserved('UDP');
   if ([...reservedPorts, ...(options.takenPorts ?? [])].includes(vip.port)) return unserved('PORT_TAKEN');
-  if (translated.some((other) => other !== vip && other.port === vip.port)) return unserved('PORT_SHARED');
+  // On port 80 the balancer reads the name in each HTTP request, so several VIPs can share it.
+  if (vip.port !== 80 && translated.some((other) => other !== vip && other.port === vip.port))
+    return unserved('PORT_SHARED');
   return options.hasBalancer ? { via: 'balancer' } : unserved('NEEDS_BALANCER');
 }

@@ -1,3 +1,4 @@
+import { type ExtraNames, isExtraName } from '../../protocols/extra-names.ts';
 import type { MesosDnsConfig } from './config.ts';
 import type { Records } from './generator.ts';
 import { type Answer, type Question, type ResourceRecord, rcodes, types } from './packet.ts';
@@ -8,7 +9,11 @@ export interface Zone {
   records: Records;
   /** Unix time of the last reload, in seconds. */
   serial: number;
+  extraNames?: ExtraNames | undefined;
 }
+
+/** DC/OS' records live for five seconds. Aliases get the same limit, as their addresses change with the tasks. */
+const maxExtraTtl = 5;
 
 /** Whether a name is in a zone, ignoring case and a final dot. */
 export function isWithin(name: string, zone: string): boolean {
@@ -30,7 +35,7 @@ export function recordName(asked: string): string {
 export function answerQuestion({ name: asked, type }: Question, zone: Zone, random: () => number): Answer {
   const { config, records, serial } = zone;
   const name = recordName(asked);
-  const ttl = config.TTL;
+  const ttl = isExtraName(asked, zone.extraNames) ? Math.min(config.TTL, maxExtraTtl) : config.TTL;
   const answer: Answer = {
     rcode: rcodes.ok,
     authoritative: true,

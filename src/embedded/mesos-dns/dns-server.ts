@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { createServer, isIP, type Socket } from 'node:net';
+import { isExtraName } from '../../protocols/extra-names.ts';
 import type { Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -52,7 +53,7 @@ export async function respond(
   const { config } = zone;
   // Like the original, which reads the client's maximum size (EDNS0) from its own answer, where it never is.
   const maxBytes = transport === 'udp' ? udpBytes : 0xffff;
-  if (isWithin(query.question.name, config.Domain))
+  if (isWithin(query.question.name, config.Domain) || isExtraName(query.question.name, zone.extraNames))
     return encodeAnswer(query, answerQuestion(query.question, zone, options.random), maxBytes, config.SetTruncateBit);
   const resolvers = resolversFor(query.question.name, zone);
   if (resolvers.length === 0) return bare(query, rcodes.refused);

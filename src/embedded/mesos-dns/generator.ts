@@ -1,7 +1,7 @@
 import { isIP, isIPv4 } from 'node:net';
 import { type Mangle, mangleDomain, rfc952, rfc1123 } from '../../protocols/dns-labels.ts';
 import type { IpSource, MesosDnsConfig } from './config.ts';
-import { agentTail, hashTaskId } from './labels.ts';
+import { instanceLabel } from './labels.ts';
 import { type Framework, type MesosState, parsePid, type Task } from './state.ts';
 
 type RecordType = 'A' | 'AAAA' | 'SRV';
@@ -121,7 +121,7 @@ function addTask(
   }: { task: Task; name: string; label: string; agentIps: readonly string[]; entry: EnumeratedTask },
 ) {
   const { tail, mangle } = builder;
-  const canonical = `${name}-${hashTaskId(task.id)}-${agentTail(task.agentId)}`;
+  const canonical = instanceLabel(name, task);
   const taskTail = label ? `.${label}${tail}` : tail;
   const agentTaskTail = label ? `.${label}.slave${tail}` : `.slave${tail}`;
   for (const ip of oneOfEach(taskAddresses(task, builder.config.IPSources, agentIps))) {

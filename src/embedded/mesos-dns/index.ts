@@ -5,6 +5,7 @@ import { resolve as resolvePath } from 'node:path';
 import { componentTable } from '../../protocols/components.ts';
 import { followMasters, masterAddress, parseZkUrl } from '../../protocols/mesos/leader.ts';
 import { readTaskNames } from '../../protocols/mesos/task-names.ts';
+import { readSettings } from '../../protocols/server-settings.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { coalesce } from '../../support/coalesce.ts';
@@ -23,12 +24,14 @@ import type { Zone } from './answer.ts';
 import { parseArguments } from './arguments.ts';
 import { ConfigError, type MesosDnsConfig, parseConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
+import { addExtraRecords } from './extra-records.ts';
 import { createForwarder } from './forward.ts';
 import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
 import { hostsWriter } from './hosts-file.ts';
 import { createHttpApi } from './http-api.ts';
 import { createStateLoader, type LoadState } from './master-state.ts';
+import { listRunningTasks } from './running-tasks.ts';
 import type { MesosState } from './state.ts';
 
 const sessionTimeoutMs = 10_000;
@@ -237,7 +240,13 @@ function generate(server: Server, state: MesosState, masters: string): void {
     resolve: hosts.resolve,
     interfaces: () => ownAddresses().filter((address) => !/^fe80:/i.test(address)),
   });
-  server.zone = { config, records, serial: serialAt(context.clock) };
+  const { extraNames } = readSettings(context.env);
+  if (extraNames) {
+    const tasks = listRunningTasks(state, hosts.resolve);
+    const balancer = extraNames.hasBalancer ? [config.Listener] : undefined;
+    addExtraRecords(records, { names: extraNames, tasks, domain: config.Domain, balancer });
+  }
+  server.zone = { config, records, serial: serialAt(context.clock), extraNames };
   writeHosts(records);
   context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
 }

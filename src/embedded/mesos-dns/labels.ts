@@ -12,6 +12,11 @@ export function hashTaskId(id: string): string {
 }
 
 /** The last part of an agent's id: `…-S0` → `s0`. */
-export function agentTail(agentId: string): string {
+function agentTail(agentId: string): string {
   return agentId.slice(agentId.lastIndexOf('-') + 1).toLowerCase();
+}
+
+/** The name that only one task has, among those that share `name`. */
+export function instanceLabel(name: string, task: { id: string; agentId: string }): string {
+  return `${name}-${hashTaskId(task.id)}-${agentTail(task.agentId)}`;
 }

@@ -25,11 +25,14 @@ export interface Task {
   discovery: Discovery | undefined;
   /** The addresses from each source, by the task's latest TASK_RUNNING status. */
   addresses: Record<'netinfo' | 'mesos' | 'docker', string[]>;
+  portMappings: { hostPort: number; containerPort: number }[];
+  /** False while it has a Mesos health check that it hasn't passed. */
+  isHealthy: boolean;
 }
 
 interface Discovery {
   name: string;
-  ports: { number: number; name: string; protocol: string }[];
+  ports: { number: number; name: string; protocol: string; labels: Record<string, string> }[];
 }
 
 /** Parses the body of `/state`. @returns undefined if it is invalid, or from a master that knows no leader */
@@ -63,8 +66,13 @@ function toTask(task: Json): Task {
   const discovery = object(task.discovery);
   const name = text(discovery.name);
   const status = latestRunning(list(task.statuses));
-  // The state has them as a list; messages of the API as an object with a list.
-  const labels = [...list(status.labels), ...list(object(status.labels).labels)];
+  const labels = listLabels(status.labels);
+  const networks = list(object(status.container_status).network_infos);
+  const container = object(task.container);
+  // The task of a pod has its port mappings only in its status.
+  const mappings = [object(container.docker), ...list(container.network_infos), ...networks].flatMap((holder) =>
+    list(holder.port_mappings),
+  );
   const labelled = (key: string) => labels.filter((label) => label.key === key).map((label) => text(label.value));
   return {
     id: text(task.id),
@@ -78,17 +86,26 @@ function toTask(task: Json): Task {
             number: Number.isInteger(port.number) ? (port.number as number) : 0,
             name: text(port.name),
             protocol: text(port.protocol),
+            labels: Object.fromEntries(listLabels(port.labels).map(({ key, value }) => [text(key), text(value)])),
           })),
         }
       : undefined,
     addresses: {
-      netinfo: list(object(status.container_status).network_infos).flatMap((network) =>
-        list(network.ip_addresses).map((address) => text(address.ip_address)),
-      ),
+      netinfo: networks.flatMap((network) => list(network.ip_addresses).map((address) => text(address.ip_address))),
       mesos: labelled('MesosContainerizer.NetworkSettings.IPAddress'),
       docker: labelled('Docker.NetworkSettings.IPAddress'),
     },
+    portMappings: mappings.map((each) => ({
+      hostPort: Number(each.host_port),
+      containerPort: Number(each.container_port),
+    })),
+    isHealthy: status.healthy === true || (status.healthy === undefined && task.health_check === undefined),
   };
+}
+
+/** The state has some labels as a list, and others as in messages of the API: as an object with a list. */
+function listLabels(labels: unknown): Json[] {
+  return [...list(labels), ...list(object(labels).labels)];
 }
 
 function latestRunning(statuses: readonly Json[]): Json {

@@ -74,6 +74,11 @@ describe('the route of a VIP', () => {
     expect(routesOf([app])).toEqual(['a:8080 dns task', 'a:7001 none PORT_TAKEN']);
   });
 
+  it('may share port 80, where the balancer routes by name', () => {
+    const apps = [bridgeApp('/a', ['a:80', 8080]), bridgeApp('/b', ['b:80', 8080])];
+    expect(routesOf(apps)).toEqual(['a:80 balancer', 'b:80 balancer']);
+  });
+
   it("says why a VIP isn't served", () => {
     const apps = [
       bridgeApp('/a', ['a:7000', 80], ['1.2.3.4:80', 80], ['oops', 80], ['u:7001', 53, { protocol: 'udp' }]),

@@ -1,0 +1,56 @@
+/** The names that DC/OS adds to those of Mesos-DNS. Source: dcos_dns_mesos.erl of dcos-net. */
+import { rfc1123 } from '../../protocols/dns-labels.ts';
+import { dcosDomain, type LabelledPort, planVips, type Vip } from '../../protocols/vips.ts';
+import { groupBy } from '../../support/group-by.ts';
+import { preferHealthy, type RunningTask } from './running-tasks.ts';
+
+/** A name without its final dot, and IPv4 addresses for it. */
+export type NameEntry = readonly [name: string, addresses: readonly string[]];
+
+/** DC/OS always has five names for ZooKeeper, and repeats servers if there are fewer. */
+export function listZooKeeperNames(servers: readonly string[]): NameEntry[] {
+  if (servers.length === 0) return [];
+  return [0, 1, 2, 3, 4].map((i) => [`zk-${i + 1}.zk`, [servers[i % servers.length]!]]);
+}
+
+export function listTaskNames(task: RunningTask): NameEntry[] {
+  const prefix = `${rfc1123(task.discovery?.name ?? task.name)}.${rfc1123(task.framework)}`;
+  const addresses = {
+    agentip: task.agentIp,
+    containerip: task.taskIp,
+    autoip: task.portMappings.length > 0 ? task.agentIp : task.taskIp,
+  };
+  return Object.entries(addresses).map(([kind, address]) => [`${prefix}.${kind}.dcos.${dcosDomain}`, [address]]);
+}
+
+/** @param balancer the addresses of devcluster's load balancer; undefined if the cluster has none */
+export function listVipNames(tasks: readonly RunningTask[], balancer: readonly string[] | undefined): NameEntry[] {
+  return [...groupBy(tasks, ({ framework }) => framework)].flatMap(([framework, own]) => {
+    const taskOfPort = new Map(own.flatMap((task) => listPorts(task).map((port) => [port, task] as const)));
+    // The balancer only knows Marathon's apps.
+    const hasBalancer = balancer !== undefined && framework === 'marathon';
+    const vips = planVips([...taskOfPort.keys()], { hasBalancer, framework });
+    return [...groupBy(vips.filter(hasName), ({ host }) => host)].map(([host, sameName]): NameEntry => {
+      const served = sameName.filter(({ route }) => route.via !== 'none');
+      const route = served[0]?.route;
+      if (route?.via === 'balancer') return [host, balancer ?? []];
+      // A name exists even if none of its ports is served, as the tasks may listen on ports that they don't declare.
+      const backends = (route ? served : sameName).flatMap((vip) => vip.backends.map((port) => taskOfPort.get(port)!));
+      const isAtAgent = route?.via === 'dns' && route.address === 'agent';
+      return [host, preferHealthy(backends).map((task) => (isAtAgent ? task.agentIp : task.taskIp))];
+    });
+  });
+}
+
+function hasName({ host, port }: Vip): boolean {
+  return port > 0 && host.endsWith(`.${dcosDomain}`);
+}
+
+function listPorts({ name, discovery, portMappings }: RunningTask): LabelledPort[] {
+  return (discovery?.ports ?? []).map(({ number, protocol, labels }, index) => {
+    const port = { owner: discovery?.name ?? name, index, protocol: protocol || 'tcp', labels };
+    if (labels['network-scope'] === 'container') return { ...port, taskPort: number, hostPort: undefined };
+    const mapping = portMappings.find(({ hostPort }) => hostPort === number);
+    return { ...port, taskPort: mapping?.containerPort ?? number, hostPort: number };
+  });
+}

@@ -1,0 +1,94 @@
+import { mangleDomain, rfc1123 } from '../../protocols/dns-labels.ts';
+import { type ExtraNames, parseAliasTarget } from '../../protocols/extra-names.ts';
+import { hostnameOf, safePath } from '../../protocols/marathon/definition/path-id.ts';
+import { dcosDomain } from '../../protocols/vips.ts';
+import { listTaskNames, listVipNames, listZooKeeperNames, type NameEntry } from './dcos-names.ts';
+import type { Records } from './generator.ts';
+import { instanceLabel } from './labels.ts';
+import { preferHealthy, type RunningTask } from './running-tasks.ts';
+
+interface Sources {
+  names: ExtraNames;
+  tasks: readonly RunningTask[];
+  /** The domain of Mesos-DNS. */
+  domain: string;
+  /** The addresses of devcluster's load balancer; undefined if the cluster has none. */
+  balancer: readonly string[] | undefined;
+}
+
+/** The apps that devcluster's load balancer stands in for, unless they run. */
+const balancerIds = ['/marathon-lb', '/marathon-lb-internal'];
+
+/** Adds the load balancer's names, DC/OS' names and the aliases to the records of Mesos-DNS. */
+export function addExtraRecords(records: Records, sources: Sources): void {
+  for (const entry of [...listBalancerNames(sources), ...listDcosNames(records, sources)]) addAddresses(records, entry);
+  // All aliases are resolved before the first is added, so that their order doesn't matter.
+  const aliases = Object.entries(sources.names.aliases).map(([name, target]) => ({
+    name,
+    ...resolveAlias(target, records, sources),
+  }));
+  for (const { name, addresses, services } of aliases) {
+    for (const type of ['A', 'AAAA', 'SRV'] as const) records[type].delete(`${name}.`);
+    addAddresses(records, [name, addresses]);
+    if (services.length > 0) records.SRV.set(`${name}.`, new Set(services));
+  }
+}
+
+function listBalancerNames({ names, tasks, domain, balancer = [] }: Sources): NameEntry[] {
+  const dcosZones = ['agentip', 'autoip', 'containerip'].map((kind) => `${kind}.dcos.${dcosDomain}`);
+  const zones = [domain, `slave.${domain}`, ...(names.dcos ? dcosZones : [])];
+  return balancerIds
+    .filter((id) => !tasks.some((task) => belongsTo(task, id)))
+    .flatMap((id) => zones.map((zone): NameEntry => [`${hostnameOf(id)}.marathon.${zone}`, balancer]));
+}
+
+function listDcosNames(records: Records, { names, tasks, domain, balancer }: Sources): NameEntry[] {
+  if (!names.dcos) return [];
+  return [
+    ...listZooKeeperNames(names.dcos.zookeepers),
+    ...['leader', 'master'].map(
+      (name): NameEntry => [`${name}.dcos.${dcosDomain}`, getAddresses(records, `${name}.${domain}`)],
+    ),
+    ...tasks.flatMap(listTaskNames),
+    ...listVipNames(tasks, balancer),
+  ];
+}
+
+/** The addresses of an alias, and its SRV records as `target:port`. */
+function resolveAlias(
+  text: string,
+  records: Records,
+  { tasks, domain, balancer = [] }: Sources,
+): { addresses: readonly string[]; services: readonly string[] } {
+  const target = parseAliasTarget(text, domain);
+  if ('name' in target)
+    return { addresses: getAddresses(records, target.name), services: [...(records.SRV.get(`${target.name}.`) ?? [])] };
+  const found = target.ids.map((id) => tasks.filter((task) => belongsTo(task, id))).find(({ length }) => length > 0);
+  if (!found) return { addresses: target.ids.some((id) => balancerIds.includes(id)) ? balancer : [], services: [] };
+  const chosen = preferHealthy(found);
+  return { addresses: chosen.map(({ taskIp }) => taskIp), services: chosen.flatMap((task) => toService(task, domain)) };
+}
+
+/** Whether Marathon has started the task for this app or pod. The name alone is the same for `/a/b` and `/b.a`. */
+function belongsTo(task: RunningTask, id: string): boolean {
+  return task.id.startsWith(`${safePath(id)}.`) && task.discovery?.name === hostnameOf(id);
+}
+
+/** As in Consul, an SRV record has the agent and a host port: the task's first one. */
+function toService(task: RunningTask, domain: string): string[] {
+  const port = task.discovery?.ports.find(({ labels }) => labels['network-scope'] !== 'container');
+  if (!port) return [];
+  const name = instanceLabel(rfc1123(task.discovery?.name ?? ''), task);
+  return [`${name}.${mangleDomain(task.framework, rfc1123)}.slave.${domain}.:${port.number}`];
+}
+
+function getAddresses(records: Records, name: string): string[] {
+  return [...(records.A.get(`${name}.`) ?? [])];
+}
+
+function addAddresses({ A }: Records, [name, addresses]: NameEntry): void {
+  if (addresses.length === 0) return;
+  const known = A.get(`${name}.`) ?? new Set();
+  for (const address of addresses) known.add(address);
+  A.set(`${name}.`, known);
+}
