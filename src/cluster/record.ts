@@ -32,6 +32,8 @@ export interface ClusterRecord extends Stamped {
   config: ClusterConfig;
   /** The folder of the configuration file that it was made from; it has the lock file with the image digests. */
   configFolder?: string | undefined;
+  /** That file itself, whose patches also apply to deployments from other folders. */
+  configFile?: string | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
   /** Undefined while its places are being reserved. */

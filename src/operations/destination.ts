@@ -16,6 +16,7 @@ import { statePaths } from '../runtime/paths.ts';
 import { readCertificates } from '../support/certificates.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import type { OperationContext } from './context.ts';
+import type { LocalPatches } from './definitions/local-patches.ts';
 import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
 
 /** Where a command's apps are: in the user's own cluster, or in any Marathon. */
@@ -31,6 +32,8 @@ export interface Destination {
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Where secrets are read again before they are checked; undefined: those in the store are up to date. */
   secretSources?: (() => Promise<SecretSources>) | undefined;
+  /** Reads the configuration's patches as they are now. A target never has any. */
+  readPatches?: () => Promise<LocalPatches>;
   /** Whether changes affect people besides this machine's users. */
   remote: boolean;
   /** Limits the requests that prepare a deployment, see `withTimeout`. */

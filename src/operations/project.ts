@@ -7,6 +7,7 @@ import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
 import { type ClusterValues, configuredValues, placeholderEndpoints, valuesAt } from './definitions/cluster-values.ts';
 import { loadDefinitions } from './definitions/load.ts';
+import { patchObjects } from './definitions/local-patches.ts';
 import { fromObjects } from './definitions/objects.ts';
 import { type Deployed, type DeployOptions, deployDefinitions } from './deploy/deploy.ts';
 import type { Destination } from './destination.ts';
@@ -23,6 +24,7 @@ export interface ProjectOptions {
   /** Whether tasks can be containers. */
   containers: boolean;
   lenient?: boolean;
+  configFile?: string | undefined;
 }
 
 /**
@@ -33,18 +35,28 @@ export interface ProjectOptions {
 export async function loadProject(
   context: OperationContext,
   config: ClusterConfig,
-  { apps, ...options }: ProjectOptions,
+  { apps, configFile, ...options }: ProjectOptions,
 ): Promise<Project> {
+  const cluster = { ...configuredValues(config), ...placeholderEndpoints };
+  const local = { patches: config.patches, apps: config.apps, file: configFile, usage: new Map() };
+  const objects = apps.filter((app) => typeof app !== 'string');
+  const loadObjects = (values: ClusterValues, warn: (text: string) => void) => {
+    const patch = (document: Json) => patchObjects(context, document, local, { cluster: values, usage: local.usage });
+    return objects.length > 0 ? [fromObjects(warn, objects, options.containers, patch)] : [];
+  };
+  loadObjects(cluster, context.progress.warn);
   const { fillIn } = await loadDefinitions(context, {
     ...options,
     paths: apps.filter((app) => typeof app === 'string'),
-    cluster: { ...configuredValues(config), ...placeholderEndpoints },
+    cluster,
+    local: apps.length > 0 ? local : undefined,
     image: { build: 'missing' },
   });
-  const objects = apps.filter((app) => typeof app !== 'string');
-  const literal = objects.length > 0 ? [fromObjects(context.progress.warn, objects, options.containers)] : [];
   await checkEntries(context, config.catalog);
-  return { catalog: config.catalog, definitionsFor: async (cluster) => [...(await fillIn(cluster)), ...literal] };
+  return {
+    catalog: config.catalog,
+    definitionsFor: async (values) => [...(await fillIn(values)), ...loadObjects(values, () => {})],
+  };
 }
 
 /**

@@ -30,6 +30,7 @@ export async function bringUp(
   const projects = config.apps.length + config.catalog.length > 0 ? await import('./project.ts') : undefined;
   const project = await projects?.loadProject(context, config, {
     apps: config.apps,
+    configFile: options.loaded.file,
     containers:
       config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process',
   });

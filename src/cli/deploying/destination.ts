@@ -10,10 +10,11 @@ import {
 } from '../../apps/targets.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { clusterApps, type Destination, openTarget, withTimeout } from '../../operations/destination.ts';
-import { readConfiguration } from '../configuration.ts';
+import { configSources, readConfiguration } from '../configuration.ts';
 import { openCluster } from '../open-cluster.ts';
 import type { CommandContext } from '../spec.ts';
 import { confirm } from '../terminal/ask.ts';
+import { readConfiguredPatches } from './configured-patches.ts';
 
 type TargetContext = CommandContext<{ target?: string }>;
 
@@ -33,7 +34,8 @@ async function openPlace(context: TargetContext): Promise<Destination> {
   const target = await chosenTarget(context);
   if (target) return openTarget(context, target);
   const cluster = await openCluster(context);
-  return clusterApps(context, cluster, () => configuredSecrets(context, cluster));
+  const readPatches = () => readConfiguredPatches(configSources(context), cluster.record);
+  return { ...clusterApps(context, cluster, () => configuredSecrets(context, cluster)), readPatches };
 }
 
 /** The target that the command applies to, if it doesn't apply to a cluster. */

@@ -34,8 +34,9 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     throw new DevclusterError('usage', 'USAGE', 'A pipe can be read only once, so there is nothing to watch', {
       hint: 'Name a file or a folder, or leave out --watch.',
     });
-  const files = watchFiles(paths, statePaths(context.env).root, (text) => context.progress.warn(text));
-  const definitionFiles = new Set(paths);
+  const { file: patchFile } = (await destination.readPatches?.()) ?? {};
+  const definitionFiles = new Set(patchFile === undefined || isOpenPipe(patchFile) ? paths : [...paths, patchFile]);
+  const files = watchFiles([...definitionFiles], statePaths(context.env).root, (text) => context.progress.warn(text));
   const apps = new Set<string>();
   const unseen = new Set<string>();
   const split = createAppWrittenFilter();

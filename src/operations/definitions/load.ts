@@ -10,6 +10,7 @@ import { buildImage, contentOfImage, findDockerfile, imageName } from '../../app
 import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
+import { type LocalPatches, patchFiles } from './local-patches.ts';
 
 /** What happens for `{{image}}`. */
 export interface ImageOptions {
@@ -23,6 +24,8 @@ export interface LoadOptions {
   paths: readonly string[];
   /** Members of `cluster` in templates. */
   cluster: ClusterValues;
+  /** Only for a local cluster. */
+  local?: LocalPatches | undefined;
   /** Whether tasks can be containers. */
   containers: boolean;
   /** A function names the image for a file itself. */
@@ -53,13 +56,14 @@ export interface LoadedDefinitions {
 }
 
 /**
- * Reads definitions, fills them in and warns of unknown fields; those that can't run there are refused before anything
+ * Reads definitions, patches them, fills them in and warns of unknown fields; those that can't run there are refused before anything
  * is built.
  * @throws DevclusterError usage with the place of a mistake; missing / NO_CONTAINERS
  */
 export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
-  const { image, label, lenient, plainSecret } = options;
-  const files = await readDefinitionFiles(options.paths);
+  const { image, label, lenient, plainSecret, local } = options;
+  const written = await readDefinitionFiles(options.paths);
+  const files = local ? await patchFiles(context, written, local, options.cluster) : written;
   const raw = files.map(({ path, document }) => toDefinitions(path, document));
   if (!options.containers) refuseImages(raw);
   if (!lenient) refuseEmpty(raw);

@@ -7,12 +7,18 @@ import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
 
 /**
  * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text.
+ * @param prepare changes the objects before they are checked, as patches do
  * @throws DevclusterError usage / NOT_A_DEFINITION; missing / NO_CONTAINERS
  */
-export function fromObjects(warn: (text: string) => void, objects: unknown, containers: boolean): RenderedDefinitions {
+export function fromObjects(
+  warn: (text: string) => void,
+  objects: unknown,
+  containers: boolean,
+  prepare: (document: Json) => Json = (document) => document,
+): RenderedDefinitions {
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
-  const definitions = toDefinitions('definition', document);
+  const definitions = toDefinitions('definition', prepare(document));
   for (const sentence of [...unknownFields(definitions), ...invisibleCharacters(definitions)]) warn(sentence);
   if (!containers) refuseImages([definitions]);
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>

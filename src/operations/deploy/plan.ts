@@ -49,6 +49,7 @@ export async function planDeployment(
   const { definitions, images } = await loadDefinitions(context, {
     paths,
     cluster: valuesAt(destination),
+    local: await destination.readPatches?.(),
     containers: destination.cluster?.plan.runtime !== 'process',
     image,
     label: true,

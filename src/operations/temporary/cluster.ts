@@ -75,10 +75,15 @@ export async function deployFirstApps(
   cluster: OpenCluster,
   apps: readonly (string | object)[],
 ): Promise<void> {
-  const { config, plan } = cluster.record;
+  const { config, configFile, plan } = cluster.record;
   if (apps.length + config.catalog.length === 0) return;
   const { deployProject, loadProject } = await import('../project.ts');
-  const project = await loadProject(context, config, { apps, containers: plan.runtime !== 'process', lenient: true });
+  const project = await loadProject(context, config, {
+    apps,
+    configFile,
+    containers: plan.runtime !== 'process',
+    lenient: true,
+  });
   const isLiteral = apps.every((app) => typeof app !== 'string');
   const options = { ...configuredTimeout(config), ...deployingForTests, together: true, isLiteral };
   await deployProject(context, clusterApps(context, cluster), project, options);

@@ -1,0 +1,26 @@
+import { existsSync } from 'node:fs';
+import type { ClusterRecord } from '../../cluster/record.ts';
+import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
+import type { LocalPatches } from '../../operations/definitions/local-patches.ts';
+import { isOpenPipe } from '../../support/text-file.ts';
+
+/**
+ * Reads the patches as they are now: those of the command's configuration file or, if that has none, those of the file
+ * that `up` used. If that file is gone or there was none, the cluster's record has them.
+ * @throws DevclusterError usage if a file with patches has mistakes, since the apps must not run without them
+ */
+export async function readConfiguredPatches(sources: ConfigSources, record: ClusterRecord): Promise<LocalPatches> {
+  const { config, configFile } = record;
+  const own = await readPatches(sources);
+  if (own) return own;
+  if (configFile === undefined || isOpenPipe(configFile) || !existsSync(configFile)) return config;
+  return (await readPatches({ ...sources, file: configFile })) ?? { apps: [] };
+}
+
+/** A file without patches isn't parsed, so that its mistakes don't stop a deployment. */
+async function readPatches(sources: ConfigSources): Promise<LocalPatches | undefined> {
+  const file = await findFile(sources).catch(() => undefined);
+  if (!file || !/^[^#\n]*\bpatches["']?\s*:/m.test(file.text)) return undefined;
+  const { config } = await loadConfig({ cwd: sources.cwd, env: {}, file: file.path });
+  return { patches: config.patches, apps: config.apps, file: file.path };
+}
