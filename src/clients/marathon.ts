@@ -255,18 +255,22 @@ export function marathonError(
 /** @internal */
 export const shellVariables = 'Variables of the shell are written in quotes, as in "{{env.INSTANCES}}".';
 
+const orDcos = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
+
 /** Advice for cases in which Marathon only says what it doesn't accept. @internal */
 export function adviceOn(refusal: string, path: string): string {
   if (/cannot have the role \*/.test(refusal)) {
     const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?]+)\/)/.exec(path)?.filter(Boolean) ?? [];
     return group
-      ? `What keeps data has the role of its top-level group: add "role": "${group}".`
-      : 'What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data".';
+      ? `What keeps data has the role of its top-level group: add "role": "${group}". ${orDcos}`
+      : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${orDcos}`;
   }
   if (/persistent volumes (?:configured may not|can not be) change/i.test(refusal))
     return 'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.';
   if (/acceptedResourceRoles can only contain/.test(refusal))
-    return 'Leave acceptedResourceRoles out, or give the cluster that role in devcluster.yml: MARATHON_MESOS_ROLE for marathon, and MESOS_DEFAULT_ROLE for mesos-agent.';
+    return 'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.';
+  if (/got \*, expected one of: \[slave_public/.test(refusal))
+    return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
   if (/expected, not "\$/.test(refusal)) return shellVariables;
   return 'Correct the definition; the paths name the fields at fault.';
 }

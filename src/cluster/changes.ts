@@ -77,6 +77,8 @@ function refuseOtherEngines(record: ClusterRecord, config: ClusterConfig): void 
 /** An agent that offers less than before refuses to start, since its tasks may use all of it. */
 function refuseSmallerAgents(record: ClusterRecord, config: ClusterConfig): void {
   if (record.config.components['mesos-agent'].leftOut) return;
+  if (record.config.platform === 'dcos' && config.platform !== 'dcos')
+    throw conflict(record.name, '`platform: dcos`', 'the configuration lacks it, and agents keep their roles');
   const port = record.config.network.fixedPorts?.find((each) => !config.network.fixedPorts?.includes(each));
   if (port !== undefined)
     throw conflict(

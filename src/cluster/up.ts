@@ -323,6 +323,8 @@ export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest 
     })),
     components: presentIn(config),
     ports: config.ports,
+    fixedPorts: config.network.fixedPorts,
+    dockerNetworks: config.network.dockerNetworks,
     addresses: config.network.addresses,
     publish: config.network.publish,
     subnet: config.network.subnet,

@@ -25,6 +25,11 @@ export function portForwarderName(cluster: string): string {
   return `devcluster-${cluster}-port-forwarder`;
 }
 
+/** The empty volume that marks a named network as needed by the cluster. */
+export function networkClaimName(cluster: string, network: string): string {
+  return `devcluster-${cluster}.network.${network}`;
+}
+
 /** The volume with the docker command for a cluster's real agents, from the image with this reference. */
 export function dockerCliVolumeName(cluster: string, reference: string): string {
   const digest = createHash('sha256').update(reference).digest('hex').slice(0, 8);

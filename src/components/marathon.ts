@@ -1,3 +1,4 @@
+import { toVariables } from '../protocols/server-settings.ts';
 import { httpJson } from '../support/http-client.ts';
 import {
   addressVariables,
@@ -9,6 +10,7 @@ import {
   servicePlan,
   zkUrl,
 } from './context.ts';
+import { planMarathonRoles } from './dcos-roles.ts';
 import { type ComponentDefinition, type Figures, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { networkName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
@@ -25,6 +27,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { place, config } = context;
   const url = publishedAddress(place, 'marathon');
   const gpus = config.nodes.some((node) => node.gpus > 0);
+  const { fixedPorts } = config.network;
   const options: Settings = {
     master: zkUrl(context, mesosPath),
     zk: zkUrl(context, marathonPath),
@@ -36,6 +39,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     // Apps on a container network don't have to know the name of the cluster's network.
     ...(context.runtime === 'docker' ? { default_network_name: networkName(config.name) } : {}),
     enable_features: ['secrets', ...(gpus ? ['gpu_resources'] : [])].join(','),
+    ...planMarathonRoles(config),
     ...timingOf('marathon', context),
     // When the real one loses its session, its JVM has to restart, so it keeps its own ten seconds.
     ...(context.engine === 'mesos' ? { zk_session_timeout: undefined } : {}),
@@ -44,7 +48,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   return servicePlan('marathon', context, {
     ...(context.engine === 'mesos'
       ? realMarathon(context)
-      : { env: { ...addressVariables(context), ...consoleVariables(context) } }),
+      : { env: { ...addressVariables(context), ...consoleVariables(context), ...toVariables({ fixedPorts }) } }),
     args: [...merged].flatMap(([name, value]) => toArguments(name, value)),
     url,
     probe: { url },

@@ -14,6 +14,7 @@ import {
   servicePlan,
   zkUrl,
 } from './context.ts';
+import { planAgentResources } from './dcos-roles.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Sign } from './definition.ts';
 import { dockerCliVolumeName, engineSocket, networkName, nodeContainerName } from './docker-names.ts';
 import { dockerCliOf, dockerCliPath } from './image-sets.ts';
@@ -29,13 +30,13 @@ import type { ContainerPlan, ServicePlan } from './types.ts';
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { place, node, config, runtime, site, engine } = context;
   const url = publishedAddress(place, 'mesos-agent');
-  const resources = [
-    `cpus:${node.cpus}`,
-    `mem:${node.mem}`,
-    `disk:${node.disk}`,
-    ...(node.gpus > 0 ? [`gpus:${node.gpus}`] : []),
-    `ports:${formatRanges(offeredPorts(context))}`,
-  ];
+  const resources = planAgentResources(config, {
+    cpus: node.cpus,
+    mem: node.mem,
+    disk: node.disk,
+    gpus: node.gpus || undefined,
+    ports: formatRanges(offeredPorts(context)),
+  });
   const attributes = { node: node.name, ...node.attributes };
   const resolves = !config.components['mesos-dns'].leftOut;
   const dns = `${place.published.dns.host}:${place.published.dns.port}`;

@@ -4,10 +4,12 @@ export const dockerLabels = {
   node: 'devcluster.node',
   component: 'devcluster.component',
   configHash: 'devcluster.config-hash',
-  /** `node`, `holder`, `service`, `task`, `port-forwarder`, `network` or `volume`. */
+  /** `node`, `holder`, `service`, `task`, `port-forwarder`, `network`, `named-network` or `volume`. */
   kind: 'devcluster.kind',
   /** The folder of the cluster's record, which distinguishes clusters with the same name. */
   folder: 'devcluster.folder',
+  /** On an empty volume: the name of a network of `network.dockerNetworks` that the cluster needs. */
+  claim: 'devcluster.network-claim',
   /** JSON of the `Build` whose program a node's container runs. */
   build: 'devcluster.build',
 } as const;

@@ -33,6 +33,8 @@ export interface ServerSettings {
   network: string;
   /** The container whose network namespace is the node's, and which has this agent and HOST tasks in it. */
   nodeContainer: string;
+  /** The host ports that Marathon gives only to apps that name them. Upstream may give them to any app. */
+  fixedPorts: readonly number[] | undefined;
   /** Those of an agent's budgets that differ from the defaults. */
   budgets: Partial<Budgets>;
 }
@@ -54,6 +56,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   node: ['DEVCLUSTER_NODE', String],
   network: ['DEVCLUSTER_NETWORK', String],
   nodeContainer: ['DEVCLUSTER_NODE_CONTAINER', String],
+  fixedPorts: ['DEVCLUSTER_FIXED_PORTS', (text) => words(text).map(Number)],
   budgets: ['DEVCLUSTER_AGENT_BUDGETS', JSON.parse],
 };
 const names = Object.keys(variables) as (keyof ServerSettings)[];

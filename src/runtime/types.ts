@@ -69,6 +69,10 @@ export interface SiteRequest {
   components?: readonly Component[] | undefined;
   /** Ports that the user has configured; if one is taken, that is an error instead of moving it. */
   ports: Partial<Record<PortName, number>>;
+  /** Host ports that apps name; services and the nodes' own ranges keep out of their way. */
+  fixedPorts?: readonly number[] | undefined;
+  /** Docker networks that apps name. */
+  dockerNetworks?: readonly string[] | undefined;
   /** A loopback address for each node, blocks of ports on one address, or whichever the system supports. */
   addresses: 'auto' | 'per-node' | 'port-blocks';
   /** The configured address to listen on instead of loopback ones. */

@@ -6,7 +6,7 @@ import { httpCall } from '../../src/support/http-client.ts';
 import { retry } from '../../src/support/retry.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
-import { containerOf, engineAnswers, testEngine } from './test-engine.ts';
+import { containerOf, engineAnswers, freePort, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
 
 const none = skipped(await engineAnswers(), 'who reaches which task', 'no Docker engine answers');
@@ -34,15 +34,19 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   /** The address of node-1, which has the tasks. */
   let agent: string;
   const apps = new Map<string, App>();
-  /** What a container of its own, and a command on another node, were answered. */
+  /** What a container in a bridge, a command on another node, and a container in another named network were answered. */
   let answers: Record<string, Answer>[];
-  let ownPorts: Record<string, Answer>;
-  const rows = ['command', 'host', 'bridge', 'user', 'mesos', 'pod'];
+  let ownPorts: Record<string, Answer>[];
+  const rows = ['command', 'host', 'bridge', 'user', 'named', 'mesos', 'pod'];
   /** The ports of a pod are its executor's, of whom Mesos-DNS knows nothing. */
   const withAgentService = rows.filter((row) => row !== 'pod');
   /** By Mesos-DNS: the address of the task's agent, and the task's own. */
   const agentService = (row: string) => `_${row}-reach._tcp.marathon.slave.mesos`;
   const ownService = (row: string) => `_${row}-reach._tcp.marathon.mesos`;
+
+  /** A privileged port and the console's. Tests use them only inside the nodes, so this machine needn't have them free. */
+  const fixedPorts = [80, 8090];
+  const namedNetworks = () => [`${place.cluster}-one`, `${place.cluster}-two`];
 
   const onNode = (name: string) => [['node', 'LIKE', name]];
   const common = (id: string, node: string) => ({ id, cpus: 0.1, mem: 64, constraints: onNode(node) });
@@ -80,6 +84,31 @@ describe.skipIf(none)('in a cluster in Docker', () => {
         container: { ...docker(tinyImage), ...mapped },
         // Without a name: the cluster's own.
         networks: [{ mode: 'container' }],
+        healthChecks: [health],
+      },
+      {
+        ...common('named', 'node-1'),
+        cmd: httpServer(8080, 'named'),
+        container: { ...docker(tinyImage), ...mapped },
+        networks: [{ mode: 'container', name: namedNetworks()[0] }],
+        // Marathon sends this check to the task's own address.
+        healthChecks: [health, { protocol: 'HTTP', path: '/', port: 8080, intervalSeconds: 2, timeoutSeconds: 1 }],
+      },
+      {
+        ...common('stranger', 'node-2'),
+        cmd: 'exec sleep 1000',
+        container: docker(image),
+        networks: [{ mode: 'container', name: namedNetworks()[1] }],
+      },
+      {
+        ...common('public', 'node-1'),
+        cmd: httpServer(8080, 'public'),
+        acceptedResourceRoles: ['slave_public'],
+        container: {
+          ...docker(tinyImage),
+          portMappings: fixedPorts.map((hostPort) => ({ containerPort: 8080, hostPort })),
+        },
+        networks: [{ mode: 'container/bridge' }],
         healthChecks: [health],
       },
       {
@@ -129,6 +158,9 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   beforeAll(async () => {
     place = await createDockerWorkplace({ DEVCLUSTER_RUNTIME: 'process' });
     await makeTinyImage(testEngine);
+    const network = { fixedPorts, dockerNetworks: namedNetworks() };
+    const config = { platform: 'dcos', ports: { console: await freePort() }, network };
+    await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify(config));
     await place.json('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples');
     const node = await place.inspect('node-1');
     image = node.Config.Image;
@@ -146,16 +178,18 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       for (const service of services) if (!all[service]?.address) throw new Error(`${service} is not known yet`);
       return all;
     };
-    const places = [client, nodeContainer(2)];
+    const stranger = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('stranger').id)).id;
+    const places = [client, nodeContainer(2), stranger];
     answers = await Promise.all(places.map((from) => retry(() => found(from), { delayMs: 500, timeoutMs: 60_000 })));
     // What is at the tasks' own addresses.
     const own = rows.flatMap((row) => `${answers[0]?.[ownService(row)]?.address}:8080`);
-    ownPorts = await askFrom(client, [], own);
+    ownPorts = await Promise.all(places.map((from) => askFrom(from, [], own)));
   });
 
   afterAll(async () => {
     await place?.close();
     expect(await testEngine.withLabel(`devcluster.cluster=${place.cluster}`)).toEqual([]);
+    for (const name of namedNetworks()) expect((await testEngine.call('GET', `/networks/${name}`)).status).toBe(404);
   });
 
   const nodeContainer = (number: number) => `devcluster-${place.cluster}-node-${number}`;
@@ -194,11 +228,16 @@ describe.skipIf(none)('in a cluster in Docker', () => {
 
   test("the task's own name leads to its own address, where the host port is right on a host network only", () => {
     for (const row of ['command', 'host']) expect(answers[0]?.[ownService(row)]).toMatchObject({ answer: row });
-    for (const row of ['bridge', 'user', 'mesos', 'pod']) {
+    for (const row of ['bridge', 'user', 'named', 'mesos', 'pod']) {
       const { address } = answers[0]?.[ownService(row)] ?? {};
       expect(answers[0]?.[ownService(row)]).toEqual({ address, port: taskOf(row).port, answer: 'ECONNREFUSED' });
-      expect(ownPorts[`${address}:8080`]).toEqual({ answer: row });
+      for (const answer of ownPorts) expect(answer[`${address}:8080`]).toEqual({ answer: row });
     }
+  });
+
+  test.each(fixedPorts)('an app for slave_public is reached at its fixed port %i', async (port) => {
+    const address = `${agent}:${port}`;
+    expect((await askFrom(nodeContainer(2), [], [address]))[address]).toEqual({ answer: 'public' });
   });
 
   test('the leader is found by its name from every task', () => {

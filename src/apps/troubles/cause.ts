@@ -134,7 +134,8 @@ export function causeOf(
 function firstCheck(app: AppInfo): FirstCheck | undefined {
   const { healthChecks: [check] = [], tasks = [], container } = app;
   const task = tasks.find(({ state }) => state === 'TASK_RUNNING');
-  if (!task || !check || !/^(MESOS_)?HTTP$/.test(check.protocol) || withoutHostPort(app, check)) return undefined;
+  if (!task || !check || !/^(MESOS_)?HTTP$/.test(check.protocol)) return undefined;
+  if (container?.portMappings?.some(({ hostPort }) => hostPort === undefined)) return undefined;
   // In a container, `port` is the container's.
   const port = check.port === undefined ? task.ports[check.portIndex ?? 0] : container?.portMappings ? 0 : check.port;
   return port ? { host: task.host, port, path: check.path ?? '/', graceSeconds: check.gracePeriodSeconds } : undefined;
@@ -247,20 +248,10 @@ function checkWith(app: AppInfo, i: number, answer: string): { check: string; an
   // The agent listens on the host port, and resets connections that it can't pass on.
   const isDeaf = port !== undefined && (inside ? /refused|reset/i : /refused/i).test(answer);
   const where = inside ? `container port ${inside}; $PORT${check?.portIndex ?? 0} is the host's` : port;
-  const unreachable = check && !isDeaf && !/^HTTP status/.test(answer) ? withoutHostPort(app, check) : '';
   return {
     check: check ? asked(check) : 'its health check',
-    answer: isDeaf ? `nothing listens on ${where}` : answer + unreachable,
+    answer: isDeaf ? `nothing listens on ${where}` : answer,
   };
-}
-
-/** The end of a sentence if Marathon sends a check to the container's address in a named network; otherwise ''. */
-function withoutHostPort({ networks = [], container }: AppInfo, check: AppHealthCheck): string {
-  const network = networks.find(({ mode }) => mode === 'container');
-  if (!network || !/^(HTTPS?|TCP)$/.test(check.protocol)) return '';
-  if (check.port === undefined && container?.portMappings?.[check.portIndex ?? 0]?.hostPort !== undefined) return '';
-  const byIndex = check.port === undefined ? '' : ', and the check a `portIndex` instead of its `port`';
-  return `; Marathon may not reach the network ${network.name}: give the port mapping \`"hostPort": 0\`${byIndex}`;
 }
 
 function asked({ command, protocol, path = '/' }: AppHealthCheck): string {
@@ -294,7 +285,7 @@ function awaited(app: AppInfo, queued: QueueItem | undefined): string {
   const [check] = app.healthChecks ?? [];
   if (check && tasks.some(({ state }) => state === 'TASK_RUNNING')) {
     const port = portOf(app, check);
-    return `its first health check: ${asked(check)}${port === undefined ? '' : ` on ${port}`}${withoutHostPort(app, check)}`;
+    return `its first health check: ${asked(check)}${port === undefined ? '' : ` on ${port}`}`;
   }
   return queued ? anOffer : 'its start';
 }

@@ -67,11 +67,16 @@ export function list(name: string): Option<string[]> {
 }
 
 /** One of these words; the first one is the default. */
-export function oneOf<const T extends string>(name: string, ...words: readonly [T, ...T[]]): Option<T> {
-  return converted(text(name), (value) => {
+export function oneOf<const T extends string>(
+  name: string | readonly string[],
+  ...words: readonly [T, ...T[]]
+): Option<T> {
+  const names = [name].flat();
+  return converted(text(...names), (value) => {
     if (value === undefined) return words[0];
     const word = words.find((each) => each === value);
-    if (word === undefined) throw new FlagError(`${name} must be one of ${words.join(', ')}, not '${value}'`);
+    if (word === undefined)
+      throw new FlagError(`${names.join(' or ')} must be one of ${words.join(', ')}, not '${value}'`);
     return word;
   });
 }

@@ -1,5 +1,6 @@
 import { hostname as systemHostname } from 'node:os';
 import { parseZkUrl, type ZkUrl } from '../../protocols/mesos/leader.ts';
+import { readSettings, type ServerSettings } from '../../protocols/server-settings.ts';
 import { messageOf } from '../../support/errors.ts';
 import { FlagError, type FlagValues, parseFlags } from '../../support/flags.ts';
 import { ownUserName } from '../../support/user.ts';
@@ -104,7 +105,12 @@ const hidden = {
   killChunkSize: wholeOr('kill_chunk_size', 100),
   killRetryMs: wholeOr('kill_retry_timeout', 30_000),
   gpuSchedulingBehavior: oneOf('gpu_scheduling_behavior', 'restricted', 'unrestricted'),
-  defaultAcceptedResourceRoles: oneOf('default_accepted_resource_roles', 'any', 'reserved', 'unreserved'),
+  defaultAcceptedResourceRoles: oneOf(
+    ['default_accepted_resource_roles', 'accepted_resource_roles_default_behavior'],
+    'any',
+    'reserved',
+    'unreserved',
+  ),
   maxRunningDeployments: wholeOr('max_running_deployments', 100),
   metricsPrefix: textOr('metrics_name_prefix', 'marathon'),
   prometheus: enabled('metrics_prometheus'),
@@ -122,7 +128,7 @@ const ignored = {
 
 const table = { ...marathonConfig, ...zookeeperConfig, ...httpConfig, ...hidden };
 
-export type MarathonOptions = Readonly<OptionValues<typeof table>>;
+export type MarathonOptions = Readonly<OptionValues<typeof table>> & Partial<Pick<ServerSettings, 'fixedPorts'>>;
 
 const rows: readonly Option<unknown>[] = Object.values(table);
 const known: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
@@ -144,7 +150,7 @@ export function parseOptions(argv: readonly string[], env: Readonly<Record<strin
   const { localPortMin, localPortMax } = options;
   if (localPortMin >= localPortMax)
     throw new FlagError(`local_port_min (${localPortMin}) must be lower than local_port_max (${localPortMax})`);
-  return options;
+  return { ...options, fixedPorts: readSettings(env).fixedPorts };
 }
 
 /** The `marathon_config`, `zookeeper_config` and `http_config` of GET /v2/info. */

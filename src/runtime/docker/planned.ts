@@ -13,6 +13,7 @@ import { openEngine } from './engine/engine.ts';
 import { ensureEmbeddedImage, inImage } from './images/embedded-image.ts';
 import { nodeAddress, subnetsFor, surroundings } from './network/network.ts';
 import { upstreamResolvers } from './network/resolvers.ts';
+import { chooseServicePorts } from './network/service-ports.ts';
 import { candidateSubnets, formatSubnet, parseSubnet } from './network/subnets.ts';
 import { secretsDir, withFewPorts } from './reserve.ts';
 
@@ -57,7 +58,7 @@ export async function plannedSite(env: Variables, request: SiteRequest): Promise
         ports: standardPorts,
         published: Object.fromEntries(published) as NodeSite['published'],
       }),
-      ports: standardPorts,
+      ports: chooseServicePorts(request),
       // The volume's folder on the engine's machine, so that containers of tasks can mount their sandboxes.
       dataDir: `${info.DockerRootDir ?? '/var/lib/docker'}/volumes/${volumeName(request.cluster, name)}/_data`,
     };

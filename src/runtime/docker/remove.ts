@@ -4,6 +4,7 @@ import { retry } from '../../support/retry.ts';
 import { settleAll } from '../../support/settle.ts';
 import { containersOf, forAll, removeContainer } from './containers-of.ts';
 import { engineMessage, unlessStatus } from './engine/errors.ts';
+import { releaseNamedNetworks } from './network/named-networks.ts';
 import { removeNetwork } from './network/network.ts';
 
 /**
@@ -29,6 +30,7 @@ export async function removeFromDocker(
   // Containers that an agent started while its node was being removed.
   const late = own.length === 0 || foreign ? [] : await containersOf(docker, cluster);
   await forAll(docker, late, removeContainer);
+  await releaseNamedNetworks(docker, { cluster, folder: options.folder });
   const folderOf = (given: Record<string, string> | undefined | null) => given?.[labels.folder];
   await settleAll([
     ...networks.filter(({ Labels }) => isOurs({ folder: folderOf(Labels) })).map(({ Id }) => removeNetwork(docker, Id)),

@@ -1,7 +1,7 @@
 import type Docker from 'dockerode';
 import { labels, networkName, portForwarderName, volumeName } from '../../components/docker-names.ts';
 import { cgroupsOf, suitableSet } from '../../components/image-sets.ts';
-import { type ImageSetName, type NodeSite, type PortName, type Site, standardPorts } from '../../plan/types.ts';
+import type { ImageSetName, NodeSite, PortName, Site } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { settleAll } from '../../support/settle.ts';
@@ -13,8 +13,10 @@ import { isLocal } from './engine/endpoint.ts';
 import type { Engine } from './engine/engine.ts';
 import { nameInUse } from './engine/errors.ts';
 import { inImage } from './images/embedded-image.ts';
+import { ensureNamedNetworks } from './network/named-networks.ts';
 import { ensureNetwork, inspectNetwork, nodeAddress, removeNetwork, surroundings } from './network/network.ts';
 import { upstreamResolvers } from './network/resolvers.ts';
+import { chooseServicePorts } from './network/service-ports.ts';
 import { formatSubnet, routeAround, type Subnet } from './network/subnets.ts';
 
 /** The folder with the cluster's secrets in the agents' containers. */
@@ -92,14 +94,17 @@ export async function reserveInDocker(
   );
   await settleAll<unknown>([placing, making]);
   const [places, { subnet, folders }] = [await placing, await making];
-  const site = { ...toSite(places, subnet, folders, known, { ...publishAt, local }), forwarded };
+  const site = {
+    ...toSite(places, subnet, folders, known, { ...publishAt, local, ports: chooseServicePorts(request) }),
+    forwarded,
+  };
   return request.programs ? { ...site, imageSet: known?.imageSet ?? (await suitableFor(engine)) } : site;
 }
 
 /** Creates the cluster's network and volumes. @returns the folders of the nodes' volumes on the engine's machine */
 async function makeParts(
   docker: Docker,
-  { cluster, nodes, subnet: fixed, programs }: SiteRequest,
+  { cluster, nodes, subnet: fixed, programs, dockerNetworks = [] }: SiteRequest,
   known: Site | undefined,
   { folder, local, forwarded }: { folder: string; local: boolean; forwarded: boolean },
 ): Promise<{ subnet: Subnet; folders: string[] }> {
@@ -117,6 +122,8 @@ async function makeParts(
   );
   const ports = forwarded ? [ensureVolume(docker, portForwarderName(cluster), { cluster, folder })] : [];
   await settleAll<unknown>([network, ...volumes, ...ports]);
+  // These come after the cluster's own network, so that the engine doesn't choose its subnet for them.
+  await ensureNamedNetworks(docker, { cluster, folder }, dockerNetworks);
   return { subnet: await network, folders: await Promise.all(volumes) };
 }
 
@@ -151,7 +158,7 @@ function toSite(
   subnet: Subnet,
   folders: readonly string[],
   known: Site | undefined,
-  { reach, local }: { reach?: { host: string; publishedAt: string }; local: boolean },
+  { reach, local, ports }: { reach?: { host: string; publishedAt: string }; local: boolean; ports: NodeSite['ports'] },
 ): Site {
   const kept = known?.subnet === formatSubnet(subnet) ? known.nodes : [];
   const used = new Set(kept.map(({ address }) => address));
@@ -168,7 +175,7 @@ function toSite(
     return {
       ...place,
       address: before?.address ?? fresh(),
-      ports: standardPorts,
+      ports,
       ...(reach ? { published: moved(place.published, reach.host), publishedAt: reach.publishedAt } : {}),
       dataDir: folders[i]!,
     };

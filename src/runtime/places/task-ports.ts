@@ -58,7 +58,10 @@ export function findLocalPorts(
     { ...own, listeners: own.listeners.filter(({ uid }) => uid === process.getuid?.()) },
   ];
   const kept = known?.nodes ?? request.keptTaskPorts ?? [];
-  const occupied = [...[...servicePorts].map(single), ...kept.map((node) => node.taskPorts)];
+  const occupied = [
+    ...[...servicePorts, ...(request.fixedPorts ?? [])].map(single),
+    ...kept.map((node) => node.taskPorts),
+  ];
   const free = (count: number, node: string): PortRange => {
     for (const { claims, listeners } of surroundings) {
       const others = [...portsOf(claims), ...listeners.map(({ port }) => single(port))];

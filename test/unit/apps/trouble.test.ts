@@ -55,7 +55,7 @@ describe('why an app is not running', () => {
     expect(db).toMatchObject({ sentence: 'waits: needs 1 cpus, no node has more than 0 free', hopeless: false });
   });
 
-  it('names the missing hostPort of an app in a named network', async () => {
+  it('does not ask for a hostPort in a named network, where Marathon reaches the task without one', async () => {
     const sentenceWith = async (mapping: object) => {
       const container = {
         type: 'DOCKER',
@@ -65,7 +65,7 @@ describe('why an app is not running', () => {
       const changes = { networks: [{ mode: 'container', name: 'shop' }], container } as Partial<AppInfo>;
       return (await find(only('/young', changes)))[0]!.sentence;
     };
-    expect(await sentenceWith({})).toContain('may not reach the network shop: give the port mapping `"hostPort": 0`');
+    expect(await sentenceWith({})).toBe('waits for its first health check: GET / on port 80');
     expect(await sentenceWith({ hostPort: 0 })).not.toContain('hostPort');
   });
 

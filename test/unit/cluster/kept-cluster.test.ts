@@ -109,6 +109,15 @@ it('can get fixed ports but not lose them, since its agents would not start', as
   await expect(bringUp([])).rejects.toThrow('the fixed port 31310');
 });
 
+it("can get DC/OS' roles but not lose them, since its agents would not start", async () => {
+  const { context } = await keptCluster();
+  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'process' } });
+  const bringUp = (platform: 'mesos' | 'dcos') =>
+    up(context, { loaded: { ...loaded, raw: { ...loaded.raw, platform } }, keepFailed: false, wait: false });
+  await bringUp('dcos');
+  await expect(bringUp('mesos')).rejects.toThrow('`platform: dcos`');
+});
+
 it.skipIf(noSmallDisk)('has its sandboxes pruned on a disk that is too full for a lock', async () => {
   const disk = await openSmallDisk({ inodes: 100 });
   onTestFinished(disk.close);

@@ -226,9 +226,34 @@ describe('ports', () => {
   });
 });
 
+describe('fixed ports of the cluster', () => {
+  const fixedPorts = [31000, 31001, 31002, 31003, 31005, 31006, 31007, 31008, 31009];
+  const withPorts = (...numbers: number[]) =>
+    makeApp('/app', { requirePorts: true, portDefinitions: numbers.map((port) => ({ port, protocol: 'tcp' })) });
+
+  it('go only to an app that names them', () => {
+    for (let seed = 1; seed < 20; seed++)
+      expect(matched(usual(), withPorts(0, 31001), { fixedPorts, random: seeded(seed) }).hostPorts).toEqual([
+        31004, 31001,
+      ]);
+  });
+
+  it('are not used when all others are taken', () => {
+    expect(reasons(usual(), withPorts(0, 0), { fixedPorts })).toEqual(['InsufficientPorts']);
+  });
+});
+
+it('takes a port only once if the offer lists it for two roles', () => {
+  const offer = offerOf([scalar('cpus', 4), scalar('mem', 4096), ports([80, 80]), { ...ports([80, 80]), role: 'web' }]);
+  const anyPort = { port: 0, protocol: 'tcp' } as const;
+  const app = makeApp('/app', { role: 'web', portDefinitions: [anyPort] });
+  expect(reasons(offer, { ...app, portDefinitions: [anyPort, anyPort] })).toEqual(['InsufficientPorts']);
+  expect(reasons(remainingOffer(offer, matched(offer, app)), app)).toEqual(['InsufficientPorts']);
+});
+
 describe('ports of an instance that keeps data', () => {
   const again = (wanted: number[], earlier: number[]) =>
-    takePorts(wanted, [ports([31000, 31003])], seeded(1), earlier)?.map((offered) => offered?.port);
+    takePorts(wanted, [ports([31000, 31003])], seeded(1), { earlier })?.map((offered) => offered?.port);
 
   it('are those that it had, in the same order', () => {
     expect(again([0, 0, 0, 0], [31002, 31000, 31003, 31001])).toEqual([31002, 31000, 31003, 31001]);

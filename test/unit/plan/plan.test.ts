@@ -247,6 +247,11 @@ describe('fixed ports', () => {
     expect(portsOf(plan, 'node-2')).toBe('[20005-20005, 20100-20119, 31310-31311]');
   });
 
+  it('are known to Marathon, which keeps them for apps that name them', () => {
+    const { env } = service(planOf({ network: { fixedPorts: [80, 31310] } }), 'node-1', 'marathon');
+    expect(readSettings(env).fixedPorts).toEqual([80, 31310]);
+  });
+
   it('belong to the first of the nodes that share an address', () => {
     const site = makeSite(config);
     const nodes = site.nodes.map((node) => ({ ...node, address: '127.0.0.1' }));
@@ -254,4 +259,20 @@ describe('fixed ports', () => {
     expect(portsOf(plan, 'node-2')).toBe('[20100-20119]');
     expect(nodeOfTask(plan, '127.0.0.1', [31310])?.name).toBe('node-1');
   });
+});
+
+it("platform: dcos gives Marathon DC/OS' role, and offers each node once to each role", () => {
+  const plan = planOf({ platform: 'dcos', nodes: [{ cpus: 2, gpus: 1 }], network: { fixedPorts: [80] } });
+  expect(flag(service(plan, 'node-1', 'marathon'), 'mesos_role')).toBe('slave_public');
+  expect(flag(service(plan, 'node-1', 'mesos-agent'), 'resources')?.split(';')).toEqual([
+    'cpus(*):2',
+    'mem(*):4096',
+    'disk(*):10000',
+    'gpus(*):1',
+    'ports(*):[80-80, 20000-20019]',
+    'cpus(slave_public):2',
+    'mem(slave_public):4096',
+    'disk(slave_public):10000',
+    'ports(slave_public):[80-80, 20000-20019]',
+  ]);
 });

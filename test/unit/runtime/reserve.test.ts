@@ -90,6 +90,14 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     );
   });
 
+  it('leave out the fixed ports that apps name', async () => {
+    const [usual] = taskPorts(await reserve(siteRequest('fixed')));
+    releaseSite(pathsOf('fixed'), join(folder, 'claims'));
+    const port = usual!.begin + 1;
+    const site = await reserve({ ...siteRequest('fixed'), fixedPorts: [port] });
+    expectDisjoint([...taskPorts(site), { begin: port, end: port }]);
+  });
+
   it("aren't shared with another cluster", async () => {
     const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(siteRequest(name))));
     const addresses = sites.flatMap(({ nodes }) => nodes.map(({ address }) => address));

@@ -106,6 +106,7 @@ function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
     random: sources.random,
     now: sources.now(),
     pool,
+    fixedPorts: options.fixedPorts,
     maintenanceMode: options.maintenanceMode,
     drainingMs: options.drainingMs,
   });

@@ -44,6 +44,8 @@ export interface MatchContext {
   readonly random: () => number;
   /** Default: unreserved resources. */
   readonly pool?: Pool;
+  /** Ports that only apps which name them may get. */
+  readonly fixedPorts?: readonly number[] | undefined;
   /** Whether offers of agents in maintenance are refused; default true. */
   readonly maintenanceMode?: boolean;
   /** How long before an agent's maintenance, in milliseconds, its offers are refused; default 0. */
@@ -179,8 +181,8 @@ export function matchOffer(offer: Offer, app: RunSpec, context: MatchContext): O
   }
   if (wastesGpus(app, offer, context.config)) reasons.add('DeclinedScarceResources');
   // An instance with data keeps its ports, since clients may have stored its address.
-  const earlier = pool.kind === 'reserved' ? pool.instance.task?.hostPorts : undefined;
-  const ports = takePorts(wantedHostPorts(app), resources, context.random, earlier);
+  const rules = pool.kind === 'reserved' ? { earlier: pool.instance.task?.hostPorts } : { avoided: context.fixedPorts };
+  const ports = takePorts(wantedHostPorts(app), resources, context.random, rules);
   if (!ports) reasons.add('InsufficientPorts');
   if (!ports || reasons.size > 0)
     return { kind: 'refused', reasons: offerRefusals.filter((reason) => reasons.has(reason)) };
@@ -205,8 +207,10 @@ export function remainingOffer(offer: Offer, match: OfferMatch): Offer {
     const key = keyOf(resource);
     taken.set(key, [...(taken.get(key) ?? []), { ...resource }]);
   }
+  const takenPorts = match.resources.filter(({ name }) => name === 'ports');
   const resources = offer.resources.flatMap((resource): Resource[] => {
-    const parts = taken.get(keyOf(resource));
+    // An offer may list a port for several roles, but only one task can listen on it.
+    const parts = resource.name === 'ports' ? takenPorts : taken.get(keyOf(resource));
     if (!parts) return [resource];
     if (resource.scalar) {
       const whole = resource.scalar.value;

@@ -45,16 +45,23 @@ function* randomPorts(ranges: readonly PortRange[], random: () => number): Gener
   }
 }
 
+/** What limits the choice where any port will do. */
+interface ChoiceRules {
+  /** The instance's previous ports: if they are offered, it gets them again instead of random ones. */
+  readonly earlier?: readonly (number | undefined)[] | undefined;
+  /** These ports are never chosen at random. */
+  readonly avoided?: readonly number[] | undefined;
+}
+
 /**
  * Takes host ports; undefined if one isn't available.
  * @param wanted see wantedHostPorts in run-spec.ts
- * @param earlier the instance's previous ports: if they are offered, it gets them again instead of random ones
  */
 export function takePorts(
   wanted: readonly (number | undefined)[],
   resources: readonly Resource[],
   random: () => number,
-  earlier: readonly (number | undefined)[] = [],
+  { earlier = [], avoided = [] }: ChoiceRules = {},
 ): readonly (OfferedPort | undefined)[] | undefined {
   if (wanted.length === 0) return [];
   const ranges: PortRange[] = resources
@@ -69,7 +76,7 @@ export function takePorts(
     const before = earlier[index];
     return port === 0 && before && !wanted.includes(before) && offered(before) ? before : port;
   });
-  const fixed = new Set(again.filter((port) => port !== undefined && port !== 0));
+  const excluded = new Set([...again, ...avoided]);
   const free = randomPorts(ranges, random);
   const ports: (OfferedPort | undefined)[] = [];
   for (const port of again) {
@@ -81,9 +88,10 @@ export function takePorts(
     if (port !== 0) found = offered(port);
     else {
       do found = free.next().value ?? undefined;
-      while (found && fixed.has(found.port));
+      while (found && excluded.has(found.port));
     }
     if (!found) return undefined;
+    excluded.add(found.port);
     ports.push(found);
   }
   return ports;

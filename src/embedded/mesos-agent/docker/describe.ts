@@ -11,16 +11,19 @@ export function addressIn(container: ContainerInspect, network: string): string 
 
 /**
  * The `network_infos` of a running container's status: those of the task, with the addresses. Source:
- * src/docker/executor.cpp of Apache Mesos.
+ * src/docker/executor.cpp of Apache Mesos. Clients use a task's first address, so that is the one in the cluster's
+ * network, which all nodes and tasks reach, as they would reach an overlay network.
  */
 export function networkInfosOf(
   container: ContainerInspect,
-  { mode, others }: ContainerNetwork,
+  { mode, others, reachedIn }: ContainerNetwork,
   given: readonly NetworkInfo[],
 ): NetworkInfo[] {
   return [mode, ...others].flatMap((name, i): NetworkInfo[] => {
-    const address = addressIn(container, name);
-    return address === undefined ? [] : [{ ...given[i], ip_addresses: [{ protocol: 'IPv4', ip_address: address }] }];
+    const networks = i === 0 ? [reachedIn, name] : [name];
+    const addresses = [...new Set(networks.flatMap((network) => addressIn(container, network) ?? []))];
+    if (addresses.length === 0) return [];
+    return [{ ...given[i], ip_addresses: addresses.map((ip_address) => ({ protocol: 'IPv4', ip_address })) }];
   });
 }
 

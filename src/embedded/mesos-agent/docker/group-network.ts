@@ -75,10 +75,8 @@ async function open(
   const at = mesosNetwork(networks, docker.placement);
   if (!isResumed) await makeHolder(docker, group, at);
   const info = await whileAway(() => docker.engine.inspect(name), signal);
-  const address = info && addressIn(info, at.network.mode);
   const reachedAt = info && addressIn(info, at.network.reachedIn);
-  if (!info?.State.Running || address === undefined || reachedAt === undefined)
-    throw new Error('the network of its group is gone');
+  if (!info?.State.Running || reachedAt === undefined) throw new Error('the network of its group is gone');
   const { ip, network, clock } = docker;
   const hosts = [...new Set([ip, '127.0.0.1'])];
   group.forwarder = await openForwards(at.forwards, { hosts, address: reachedAt, network, clock });
@@ -86,7 +84,7 @@ async function open(
     if (action === 'die') group.lost.abort();
   });
   if (signal.aborted) release(group);
-  return { mode: `container:${name}`, address, infos: networkInfosOf(info, at.network, networks), reachedAt };
+  return { mode: `container:${name}`, infos: networkInfosOf(info, at.network, networks), reachedAt };
 }
 
 async function makeHolder(docker: DockerTools, { id, life }: GroupNetwork, { network }: TaskNetwork): Promise<void> {

@@ -94,7 +94,7 @@ async function prepareMesos(task: DockerTask, signal: AbortSignal): Promise<Prep
   const found = await whileAway(() => docker.engine.findImage(image), signal, docker.flags.launchTimeoutMs);
   const joined = task.group && (await untilAborted(task.group.opened, signal));
   const mounts = [...common.mounts, ...(await volumeMounts(task))];
-  const environment = { ...spec.environment, ...(joined ? { MESOS_CONTAINER_IP: joined.address } : {}) };
+  const environment = { ...spec.environment, ...(joined ? { MESOS_CONTAINER_IP: joined.reachedAt } : {}) };
   const container = { ...common, mounts, image, config: found?.Config ?? {}, environment, user };
   const at = networkOfTask(task, joined);
   return { joined, describe: (labels) => mesosContainer(spec.task, { ...container, labels, at }) };

@@ -60,8 +60,6 @@ export interface GroupNetwork {
 export interface OpenNetwork {
   /** The `NetworkMode` for joining it. */
   mode: string;
-  /** The holder's address in the group's first network. */
-  address: string;
   /** The group's networks with its addresses there. */
   infos: NetworkInfo[];
   /** Its address for the node. */

@@ -11,6 +11,7 @@ import type { Resource } from '../../../protocols/mesos/types.ts';
 import { meetsConstraints } from './constraints.ts';
 import type { Agent, Cluster, Framework, Offer } from './model.ts';
 import { offerMessage } from './offers.ts';
+import { omitTakenPorts } from './shared-ports.ts';
 
 /**
  * Offers all free resources: agents in random order, roles by their dominant share (divided by their weight), and
@@ -79,7 +80,7 @@ function offerable(cluster: Cluster, agent: Agent, framework: Framework, role: s
     return [];
   if (!capabilities.has('REGION_AWARE') && isRemote(cluster, agent)) return [];
   if (!meetsConstraints(framework.offerConstraints, role, agent.info)) return [];
-  const resources = offerableTo(role, agent.available).filter(
+  const resources = offerableTo(role, omitTakenPorts(agent)).filter(
     (resource) =>
       (capabilities.has('RESERVATION_REFINEMENT') || (resource.reservations?.length ?? 0) <= 1) &&
       (capabilities.has('REVOCABLE_RESOURCES') || !resource.revocable) &&
