@@ -1,5 +1,5 @@
 import { checkThere, createTaskFinder, findTask, liveTasks } from '../apps/tasks/app-tasks.ts';
-import { readTaskLogs } from '../apps/tasks/logs.ts';
+import { readTaskLogs, type TaskLogOptions } from '../apps/tasks/logs.ts';
 import type { OnLines } from '../apps/tasks/stream-reader.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import type { LogQuery } from '../runtime/types.ts';
@@ -25,7 +25,7 @@ export function selectionOf(
 export async function readOutput(
   destination: Destination,
   selection: TaskSelection,
-  query: LogQuery & { stderrOnly?: boolean | undefined; onUnreachable?: (error: unknown) => void },
+  query: LogQuery & Pick<TaskLogOptions, 'onUnreachable' | 'showsUnfinished'> & { stderrOnly?: boolean | undefined },
   onLines: OnLines,
 ): Promise<void> {
   const mesos = await mesosAt(destination, 'Read the output in its web interface.');

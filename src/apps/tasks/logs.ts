@@ -24,6 +24,8 @@ export interface TaskLogOptions {
    */
   since?: number | undefined;
   follow: boolean;
+  /** Whether to pass on lines that have no end yet, too. */
+  showsUnfinished?: boolean | undefined;
   streams: readonly ('stdout' | 'stderr')[];
   signal: AbortSignal;
   /** The tasks to follow; called again while following, so that new ones are included. */
@@ -64,7 +66,8 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
       const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
       // A task without a sandbox will have one in a later round.
       if (!sandbox) continue;
-      const created = options.streams.map((stream) => createReader(mesos, sandbox, stream, { tail, since }, onLines));
+      const reading = { tail, since, showsUnfinished: options.showsUnfinished };
+      const created = options.streams.map((stream) => createReader(mesos, sandbox, stream, reading, onLines));
       for (const reader of created) reader.isComplete = hasEnded;
       tasks.set(id, created);
     }

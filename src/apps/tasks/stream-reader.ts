@@ -11,6 +11,8 @@ export interface TaskLines {
   lines: string[];
   /** Set if the task didn't write this line: it says that so many bytes of older output were dropped. */
   dropped?: number;
+  /** Set if the only line has no end yet. It is passed on again when it has grown, and when it is whole. */
+  isUnfinished?: boolean;
 }
 
 /** Reading continues when the result has settled, so a slow consumer doesn't cost memory. */
@@ -20,6 +22,8 @@ export interface StreamOptions {
   /** How many of the last lines to begin with; default: all. */
   tail?: number | undefined;
   since?: number | undefined;
+  /** Whether to pass on a line that the task is slow to finish, such as a row of dots. */
+  showsUnfinished?: boolean | undefined;
 }
 
 /** The position in a task's `stdout` or `stderr`, and what has been read but not passed on. */
@@ -31,9 +35,13 @@ export interface StreamReader extends StreamOptions {
   hasBegun: boolean;
   /** Whether no more output is expected, so that an unfinished line or character is passed on. */
   isComplete: boolean;
+  /** Whether the last read found nothing new. */
+  isIdle: boolean;
   offset: number;
   /** The beginning of a line whose end hasn't been read. */
   pending: string;
+  /** The part of `pending` that was passed on as unfinished. */
+  shown: string;
   /** How many lines to leave out before the tail begins. */
   skip: number;
   /** How many more lines are wanted. */
@@ -51,7 +59,15 @@ export function createReader(
   options: StreamOptions,
   onLines: OnLines,
 ): StreamReader {
-  const position = { hasBegun: false, offset: 0, pending: '', skip: 0, left: Number.POSITIVE_INFINITY };
+  const position = {
+    hasBegun: false,
+    isIdle: false,
+    offset: 0,
+    pending: '',
+    shown: '',
+    skip: 0,
+    left: Number.POSITIVE_INFINITY,
+  };
   return { mesos, sandbox, stream, onLines, ...options, ...position, isComplete: false, isOld: false, dropped: 0 };
 }
 
@@ -76,11 +92,36 @@ export async function readToEnd(reader: StreamReader): Promise<void> {
  */
 export async function readSome(reader: StreamReader, length = maxRawReadBytes): Promise<boolean> {
   const { hasBegun, isComplete } = reader;
+  if (reader.isIdle && !(await hasNewOutput(reader))) {
+    if (isComplete) await flush(reader);
+    return false;
+  }
+  const wasUnfinished = reader.pending !== '';
   const piece = hasBegun ? await nextPiece(reader, reader.offset, length) : (await begin(reader, length)).piece;
   const bytes = piece.next - reader.offset;
   await takePiece(reader, piece);
+  reader.isIdle = bytes === 0;
   if (isComplete && bytes === 0) await flush(reader);
+  else if (wasUnfinished && !piece.text.includes('\n')) await passUnfinished(reader);
   return bytes > (isComplete ? 0 : maxReadBytes / 2);
+}
+
+/** Compares the file's size with the position, and starts again if the task has truncated it, as `>/dev/stdout` does. */
+async function hasNewOutput(reader: StreamReader): Promise<boolean> {
+  const { offset: size } = await reader.mesos.read(reader.sandbox, reader.stream, -1);
+  // A file that the agent doesn't serve at the moment has the size 0, too.
+  if (size > 0 && size < reader.offset) {
+    await flush(reader);
+    reader.offset = 0;
+  }
+  return size > reader.offset;
+}
+
+async function passUnfinished(reader: StreamReader): Promise<void> {
+  const { sandbox, stream, pending } = reader;
+  if (!reader.showsUnfinished || pending === reader.shown || reader.skip > 0 || reader.isOld) return;
+  reader.shown = pending;
+  await reader.onLines({ taskId: sandbox.taskId, stream, lines: [pending], isUnfinished: true });
 }
 
 /** The agent may drop the lines of a very fast writer between the search for them and their reading. */
@@ -158,6 +199,7 @@ async function pass(reader: StreamReader, all: string[]): Promise<void> {
   const { sandbox, stream, since = 0 } = reader;
   const first = reader.isOld ? all.findIndex((line) => (timeOfLine(line) ?? 0) >= since) : 0;
   if (all.length === 0) return;
+  reader.shown = '';
   if (first !== 0) reader.dropped = 0;
   if (first < 0) return;
   reader.isOld = false;

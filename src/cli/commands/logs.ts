@@ -56,7 +56,9 @@ async function taskLogs(context: Context<'logs'>, destination: Destination, sele
   const print = taskLinePrinter(context);
   const onUnreachable = (error: unknown) => context.progress.warn(messageOf(error));
   let silent = true;
-  await readOutput(destination, selection, { ...query, stderrOnly: context.options.stderr, onUnreachable }, (lines) => {
+  // Programs that read JSON expect each line once.
+  const options = { stderrOnly: context.options.stderr, showsUnfinished: !context.output.json, onUnreachable };
+  await readOutput(destination, selection, { ...query, ...options }, (lines) => {
     silent = false;
     return print(lines);
   }).catch((error: unknown) => {

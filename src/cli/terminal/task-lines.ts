@@ -14,11 +14,23 @@ export function taskLinePrinter(
   stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
 ): (lines: TaskLines) => Promise<void> {
   const paint = createSourceColors(output.color);
-  const format = ({ taskId, stream, lines }: TaskLines) => {
+  /** The line that the output ends in, if its task hasn't finished it. */
+  let open: { source: string; text: string } | undefined;
+  const format = ({ taskId, stream, lines, isUnfinished }: TaskLines) => {
     const prefix = `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;
+    const source = `${taskId}/${stream}`;
+    const [first = '', ...rest] = lines;
+    // If another line came in between, the unfinished one is repeated, so that every line appears whole.
+    const continued =
+      open?.source === source && first.startsWith(open.text) ? first.slice(open.text.length) : undefined;
+    const head = continued ?? `${open ? '\n' : ''}${prefix}${first}`;
+    open = isUnfinished ? { source, text: first } : undefined;
+    const end = isUnfinished ? '' : '\n';
+    if (!stdout.isTTY) return `${[head, ...rest].join(`\n${prefix}`)}${end}`;
     // A task's colours must end with their line.
-    if (stdout.isTTY) return lines.map((line) => textFor(stdout, `${prefix}${line}\n`, output.color)).join('');
-    return `${prefix}${lines.join(`\n${prefix}`)}\n`;
+    return [head, ...rest.map((line) => prefix + line)]
+      .map((line) => textFor(stdout, line + end, output.color))
+      .join('');
   };
   return (lines) =>
     new Promise((resolve, reject) => {
