@@ -25,11 +25,26 @@ export function findDockerfile(definition: string, root: string): string | undef
   }
 }
 
+/** An optional registry, and a path. Source: the grammar in reference.go of github.com/distribution/reference. */
+const pathComponent = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
+const registry = String.raw`(?:[a-zA-Z0-9.-]+|\[[a-fA-F0-9:]+\])(?::\d+)?`;
+const repositoryName = new RegExp(`^(?:${registry}/)?${pathComponent}(?:/${pathComponent})*$`);
+
 /**
  * An image's name: the user's choice, or one made from the working tree's name and the folder's path in it; tagged with
  * the content's version. Two folders that one commit has changed have the same version, and so need different names.
+ * @throws DevclusterError usage if Docker wouldn't accept the user's choice
  */
 export function imageName(git: Pick<GitFacts, 'name' | 'path' | 'version'>, repository?: string): string {
+  if (repository !== undefined && !repositoryName.test(repository))
+    throw new DevclusterError(
+      'usage',
+      'BAD_IMAGE_REFERENCE',
+      `--image takes a lowercase name without a tag, not '${repository}'`,
+      {
+        hint: 'For instance: --image registry.example.com:5000/shop/web. The git commit becomes the tag.',
+      },
+    );
   const folders = git.path.split('/').filter(Boolean).map(partOfName);
   return `${repository ?? builtHere + [wordsOf(git.name) || 'app', ...folders].join('/')}:${git.version}`;
 }
@@ -100,7 +115,10 @@ export async function buildImage(name: string, folder: string, options: BuildOpt
     'deployment',
     'IMAGE_BUILD_FAILED',
     [`Building ${name} failed. Its last lines:`, ...last.map((line) => `  ${line}`)].join('\n'),
-    { hint: `Correct ${join(folder, 'Dockerfile')}; nothing was deployed.`, details: { image: name, lines: last } },
+    {
+      hint: `Correct ${join(folder, 'Dockerfile')}; nothing was deployed. The build context is ${folder}: to COPY files from above it, move the Dockerfile up to them.`,
+      details: { image: name, lines: last },
+    },
   );
 }
 

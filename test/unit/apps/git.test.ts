@@ -237,6 +237,12 @@ describe.skipIf(skippedWithout('git', 'the image of a definition'))('the image o
     );
   });
 
+  it.each(['shop/web:1.4', 'shop/Web', 'web@sha256:ab', 'https://example.com/web', ''])('is not called %j', (name) => {
+    expect(() => imageName({ name: 'x', path: '', version: 'abc' }, name)).toThrowError(
+      expect.objectContaining({ kind: 'usage', message: expect.stringContaining('lowercase name without a tag') }),
+    );
+  });
+
   it('has a name of its own for each folder that one commit has changed', async () => {
     git('init', '-q');
     const folders = ['.', 'web', 'services/web', 'Web', 'склад', 'кухня'];
