@@ -34,9 +34,12 @@ function numberOf(text: string, values: Readonly<Record<string, unknown>>): numb
 }
 
 const expression = /(?<![\\{])\{\{(?!\{)([^{}]*)\}\}/g;
-/** A dot before a name, variables, literals and comments. */
-const onlyInGo = /(?:^|[\s(|])(?:\.\w|\$)|^-?\s*(?:["`]|\/\*)/;
-const goWords = /(?:^|[\s(|])\.(?=[\s)|]|$)|^-?\s*(?:end|else|break|continue|define|template|block|print(?:f|ln)?)\b/;
+/** A dot before a name, variables, literals, comments, and a call with a text, except of Handlebars' own helpers. */
+const onlyInGo = /(?:^|[\s(|])(?:\.\w|\$)|^-?\s*(?:["`]|\/\*|(?!(?:lookup|log|else)\b)\w+\s[^"`]*["`])/;
+const goWords =
+  /(?:^|[\s(|])\.(?=[\s)|]|$)|^-?\s*(?:if|range|with|end|else|break|continue|define|template|block|print(?:f|ln)?)\b/;
+const isGo = (inner: string, hasBlocks: boolean) =>
+  !inner.startsWith('!') && (onlyInGo.test(inner) || (goWords.test(inner) && !hasBlocks));
 
 /**
  * Escapes the expressions of Go's templates, which are meant for other programs, as in `docker ps --format
@@ -45,9 +48,7 @@ const goWords = /(?:^|[\s(|])\.(?=[\s)|]|$)|^-?\s*(?:end|else|break|continue|def
 export function escapeGo(document: Json): Json {
   return mapStrings(document, (text) => {
     const hasBlocks = /\{\{~?[#^]/.test(text);
-    return text.replace(expression, (whole, inner: string) =>
-      !inner.startsWith('!') && (onlyInGo.test(inner) || (goWords.test(inner) && !hasBlocks)) ? `\\${whole}` : whole,
-    );
+    return text.replace(expression, (whole, inner: string) => (isGo(inner, hasBlocks) ? `\\${whole}` : whole));
   });
 }
 
@@ -78,15 +79,22 @@ function renderString(
     if (!rendered.includes(anyObject) || text.includes(anyObject)) return rendered;
     throw new Error('a name stands for several values');
   } catch (error) {
-    const said = messageOf(error);
+    const said = error instanceof TypeError ? describeTypeError(error) : messageOf(error);
     const name = /^(?:Missing helper: )?"(.+?)"/.exec(said)?.[1];
-    const isMissing = /^Cannot read properties of undefined/.test(said);
-    const what = name ? `'${name}' is not defined` : isMissing ? 'a part of the name is not defined' : said;
-    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${place}: ${what} in '${text}'`, {
+    const what = name ? `'${name}' is not defined` : said;
+    // The file doesn't have the backslashes that `escapeGo` has added.
+    const written = text.replace(/\\(\{\{([^{}]*)\}\})/g, (whole, bare, inner) => (isGo(inner, false) ? bare : whole));
+    throw new DevclusterError('usage', 'TEMPLATE_ERROR', `${place}: ${what} in '${written}'`, {
       hint: hintFor(text, name, values, known),
       cause: error,
     });
   }
+}
+
+/** Handlebars has no errors of its own for these mistakes, so the compiled template fails with those of JavaScript. */
+function describeTypeError({ message }: TypeError): string {
+  if (message.endsWith('is not a function')) return 'a value takes no arguments';
+  return message.startsWith('Cannot read properties of undefined') ? 'a part of the name is not defined' : message;
 }
 
 const isMap = (value: unknown) => value !== null && typeof value === 'object' && !Array.isArray(value);

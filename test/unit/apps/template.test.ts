@@ -55,6 +55,8 @@ describe('expressions', () => {
   it.each([
     "docker ps --format '{{.Names}}: {{json .State}}'",
     '{{range $key, $value := .Labels}}{{$key}}{{"\\t"}}{{else}}none{{end}}',
+    'home={{ env "HOME" }} {{ keyOrDefault "db/port" "5432" | toUpper }}',
+    '{{ range services }}{{ .Name }} {{ end }}{{ with node }}{{ end }}',
     '{{- if .image -}} {{.}} {{- end }} {{ .secret.name }}',
   ])("of Go's templates stay as they are: %s", async (cmd) => {
     const parameters = [{ key: 'log-opt', value: cmd }];
@@ -94,7 +96,9 @@ describe('expressions', () => {
     ['{{cluster.name}} {{NOT_SET}}', /'NOT_SET' is not defined/, 'Did you mean {{env.NOT_SET}}?'],
     ['{{env.APP_VERSON}}', /not defined/, 'Did you mean {{env.APP_VERSION}}?'],
     ['{{commit}}', /not defined/, 'Did you mean {{git.commit}}?'],
-    ['{{ key "db/port" }}', /'key' is not defined/, 'If it is for another program'],
+    ['{{ key port }}', /is not defined/, 'If it is for another program'],
+    ['{{env cluster}}', /a value takes no arguments/, 'Name a variable'],
+    ['{{services}} {{.Name}}', /in '\{\{services\}\} \{\{\.Name\}\}'$/, 'If it is for another program'],
     ['{{cluster}}', /stands for several values/, 'There is {{cluster.name}}, {{cluster.domain}}.'],
     ['{{env}}', /stands for several values/, 'Name a variable'],
   ])('that have no value are an error with the nearest one: %s', async (cmd, message, hint) => {
