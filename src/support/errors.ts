@@ -1,3 +1,5 @@
+import { hideUriCredentials } from './uri-credentials.ts';
+
 /**
  * The exit codes of the command line, by the kind of error.
  *
@@ -38,7 +40,7 @@ export class DevclusterError extends Error {
   readonly details: unknown;
 
   constructor(kind: ExitKind, code: string, message: string, options: ErrorOptions = {}) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    super(hideUriCredentials(message), options.cause === undefined ? undefined : { cause: options.cause });
     this.name = 'DevclusterError';
     this.kind = kind;
     this.code = code;

@@ -117,7 +117,7 @@ async function open(url: string, call: HttpCall): Promise<{ response: IncomingMe
   let { headers = {} } = call;
   for (let left = call.maxRedirects ?? 0; ; left--) {
     const response = await exchange(current, { ...call, headers });
-    const location = redirection(response);
+    const location = redirection(response, call.method);
     if (left <= 0 || location === undefined) return { response, url: current };
     // The body isn't needed, and may be endless.
     response.destroy();
@@ -143,9 +143,15 @@ export function keepsCredentials(location: string, from: string): boolean {
   return next.host === before.host && (next.protocol === before.protocol || next.protocol === 'https:');
 }
 
-/** The location of an answer, if it is a redirect that is followed here. */
-export function redirection({ statusCode, headers }: IncomingMessage): string | undefined {
-  return [301, 302, 307, 308].includes(statusCode ?? 0) ? headers.location : undefined;
+/**
+ * The location of a response, if it is a redirect that is followed here. As in libcurl, any 3xx status redirects a GET.
+ * Other requests are only repeated for the statuses that mean that the server hasn't processed them.
+ */
+export function redirection({ statusCode = 0, headers }: IncomingMessage, method = 'GET'): string | undefined {
+  const isRedirect = method === 'GET' ? Math.floor(statusCode / 100) === 3 : [301, 302, 307, 308].includes(statusCode);
+  if (!isRedirect || !headers.location) return undefined;
+  // Node.js reads headers as Latin-1, so each of these characters is one byte that the server didn't escape.
+  return headers.location.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
 function exchange(url: string, call: HttpCall): Promise<IncomingMessage> {

@@ -1,3 +1,5 @@
+import { userInfoPatterns } from './uri-credentials.ts';
+
 const removed = '(removed)';
 
 /** Parts of names that mark a value as secret; shorter ones are parts of other words too. */
@@ -16,9 +18,7 @@ const userOption = '(?:-u|--(?:proxy-)?user)';
  */
 const places: readonly RegExp[] = [
   /-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----(?<secret>[\s\S]{1,20000}?)(?=-----END|$)/g,
-  // https://user:password@host, also with characters that should have been escaped; https://token@host
-  /:\/\/[^\s"'/:@]{0,200}:(?!\d{1,5}(?:[/\s"']|$))(?<secret>[^\s"']{1,500})(?=@)/g,
-  /https?:\/\/(?<secret>[^\s"'/:@]{8,500})(?=@)/g,
+  ...userInfoPatterns,
   // user:password@tcp(host:3306)/database
   /:(?<secret>[^\s"'@:]{1,500})(?=@(?:tcp|unix)\()/g,
   expression(String.raw`authorization["'\\]*\s*[:=]\s*["'\\]*(?:[a-z]{3,20}\s+)?(?<secret>[^\s"'\\]+)`),

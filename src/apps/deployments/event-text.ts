@@ -1,12 +1,13 @@
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
+import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import { shortId } from './instance-progress.ts';
 
 /** Describes an event in one line that begins with its subject. */
 export function describeEvent(event: MarathonEvent): string {
   switch (event.eventType) {
     case 'status_update_event':
-      return `${event.appId} ${shortId(event.taskId)} on ${event.host}: ${event.taskStatus}${event.message ? ` (${event.message})` : ''}`;
+      return `${event.appId} ${shortId(event.taskId)} on ${event.host}: ${event.taskStatus}${event.message ? ` (${hideUriCredentials(event.message)})` : ''}`;
     case 'instance_changed_event':
       return `${event.runSpecId} ${shortId(event.instanceId)}${event.host ? ` on ${event.host}` : ''}: ${event.condition}`;
     case 'instance_health_changed_event':

@@ -1,6 +1,7 @@
 import type { Difference } from '../../apps/deployments/differences.ts';
 import { describeLoss } from '../../apps/trash/loss.ts';
 import type { PlannedChange, PlannedDeployment } from '../../operations/deploy/plan.ts';
+import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import type { Style } from '../spec.ts';
 
 const longest = 60;
@@ -45,7 +46,7 @@ function line({ path, kind, before, after }: Difference, style: Style): string {
 
 function textOf(value: unknown): string {
   // Shortens the hashes of commits, but keeps what follows them for uncommitted changes.
-  return (JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
+  return hideUriCredentials(JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
 }
 
 function short(text: string): string {

@@ -47,6 +47,9 @@ beforeAll(async () => {
       return response.write('some');
     }
     if (request.url === '/moved') return response.writeHead(302, { Location: '/plain.txt' }).end();
+    const [, status, left] = /^\/hops\/(\d+)\/(\d+)$/.exec(request.url ?? '') ?? [];
+    const Location = left === '1' ? '/plain.txt' : `/hops/${status}/${Number(left) - 1}`;
+    if (status) return response.writeHead(Number(status), { Location }).end();
     const body = await readFile(join(source, (request.url ?? '').split('?')[0]!)).catch(() => undefined);
     response.writeHead(body ? 200 : 404).end(body);
   });
@@ -110,6 +113,12 @@ describe('files are in the sandbox before the command runs', () => {
     expect(await outputOf('moved')).toBe('plain');
   });
 
+  test.each([300, 303, 308])('after 30 redirects with the status %i, as with libcurl', async (status) => {
+    launch(`hops-${status}`, 'cat 30', [{ value: `${base}/hops/${status}/30` }]);
+    await master.update(`hops-${status}`, 'TASK_FINISHED');
+    expect(await outputOf(`hops-${status}`)).toBe('plain');
+  });
+
   test('downloaded once when cached', async () => {
     const uri = { value: `${base}/pack.tar.gz?cached`, output_file: 'pack.tar.gz', cache: true };
     for (const id of ['cached-1', 'cached-2']) launch(id, 'cat inner/file', [uri]);
@@ -121,7 +130,17 @@ describe('files are in the sandbox before the command runs', () => {
   });
 });
 
+test("a URI's credentials are neither in the task's status nor in its stderr", async () => {
+  launch('private', 'true', [{ value: `${base.replace('//', '//anna:opensesame@')}/none?private_token=abc123` }]);
+  const { message } = await master.update('private', 'TASK_FAILED');
+  for (const text of [message, await readFile(join(sandboxOf('private'), 'stderr'), 'utf8')]) {
+    expect(text).toMatch(/anna:\(removed\)@127.*\/none\?private_token=\(removed\)'?: unexpected HTTP response 404/);
+    expect(text).not.toMatch(/opensesame|abc123/);
+  }
+});
+
 test.each([
+  ['circling', () => `${base}/hops/302/31`, /more than 30 redirects/],
   ['missing', () => `${base}/nothing-here`, /404/],
   ['no-file', () => '/no/such/file', /No such file/],
   ['no-server', () => 'http://127.0.0.1:1/x', /ECONNREFUSED/],

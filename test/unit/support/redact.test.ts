@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { DevclusterError } from '../../../src/support/errors.ts';
 import { redact } from '../../../src/support/redact.ts';
 
 const one = (content: unknown, known: string[] = []) => redact([content], known)[0]!.content;
@@ -94,4 +95,13 @@ describe('redacted text', () => {
     for (const piece of ['a', 'password', '://', '-p ', 'token=', ' --secret', '"', "-u a:'", 'redis-cli ', '\\'])
       expect(one(piece.repeat(20_000))).toEqual(expect.any(String));
   });
+});
+
+it.each([
+  ['https://anna:p@ss@example.com/a.tgz: 404', 'https://anna:(removed)@example.com/a.tgz: 404'],
+  ["'https://0123456789@example.com/a'", "'https://(removed)@example.com/a'"],
+  ['http://s3/a?X-Amz-Signature=ab12&v=2', 'http://s3/a?X-Amz-Signature=(removed)&v=2'],
+  ['http://example.com:8080/secret@1.tgz: not found', 'http://example.com:8080/secret@1.tgz: not found'],
+])('an error has no credentials in its URIs: %s', (message, shown) => {
+  expect(new DevclusterError('usage', 'USAGE', message).message).toBe(shown);
 });

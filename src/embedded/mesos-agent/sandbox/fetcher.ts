@@ -4,8 +4,9 @@ import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
 import type { CommandUri } from '../../../protocols/mesos/types.ts';
 import type { Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
-import { httpStream } from '../../../support/http-client.ts';
+import { httpStream, redirection } from '../../../support/http-client.ts';
 import type { Network } from '../../../support/network.ts';
+import { hideUriCredentials } from '../../../support/uri-credentials.ts';
 import { type ProgramLimits, type ProgramSeries, programSeries } from '../processes/programs.ts';
 import { type CachedFile, createFetchCache } from './fetch-cache.ts';
 import { FetchError, type FetchStep, planFetch } from './fetch-plan.ts';
@@ -47,6 +48,9 @@ export interface FetcherOptions {
 /** The size of the cache. */
 export const fetcherCacheBytes = 2 * 1024 ** 3;
 
+/** The upstream fetcher uses libcurl, and this is its default for CURLOPT_MAXREDIRS. */
+const maxRedirects = 30;
+
 /** Matches everything except the task's output. */
 const besideOutput = '-mindepth 1 -maxdepth 1 ! ( -type f ( -name stdout -o -name stderr ) )'.split(' ');
 
@@ -65,9 +69,10 @@ export function createFetcher(options: FetcherOptions): Fetcher {
 
   const open = async (url: string, signal: AbortSignal): Promise<Readable> => {
     const agent = options.network.httpAgent;
-    const response = await httpStream(url, { signal, agent, maxRedirects: 10, timeoutMs: stallMs });
+    const response = await httpStream(url, { signal, agent, maxRedirects, timeoutMs: stallMs });
     if (response.statusCode === 200) return response;
     response.destroy();
+    if (redirection(response) !== undefined) throw new FetchError(`more than ${maxRedirects} redirects`);
     throw new FetchError(`unexpected HTTP response ${response.statusCode}`);
   };
 
@@ -112,16 +117,19 @@ export function createFetcher(options: FetcherOptions): Fetcher {
     for (const uri of uris) {
       try {
         const step = planFetch(uri, options.frameworksHome);
-        await noteInSandbox(sandbox, `Fetching URI '${step.uri}' to '${join(sandbox, step.output)}'`);
+        await noteInSandbox(
+          sandbox,
+          hideUriCredentials(`Fetching URI '${step.uri}' to '${join(sandbox, step.output)}'`),
+        );
         const unpacks = step.finish === 'tar' || step.finish === 'zip';
         if (unpacks) unpacking ??= await guardUnpacking(sandbox, uris.length > 1, programs);
         await run(step, job, programs);
         if (unpacks) await unpacking?.check();
       } catch (error) {
         if (job.signal.aborted) throw job.signal.reason;
-        const why = messageOf(error);
-        await noteInSandbox(sandbox, `Failed to fetch '${uri.value}': ${why}`);
-        throw new FetchError(`${uri.value}: ${why}`);
+        const [shown, why] = [uri.value, messageOf(error)].map(hideUriCredentials);
+        await noteInSandbox(sandbox, `Failed to fetch '${shown}': ${why}`);
+        throw new FetchError(`${shown}: ${why}`);
       }
     }
     await unpacking?.finish();
