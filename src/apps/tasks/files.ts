@@ -1,6 +1,7 @@
-import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
+import { checkFailureNote, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 import { excerptOf } from '../../support/informative-line.ts';
 import { sizeText } from '../../support/size-text.ts';
+import { hideUriCredentials } from '../../support/uri-credentials.ts';
 
 export interface Piece {
   text: string;
@@ -55,10 +56,23 @@ export function withoutAgentLines(text: string): string {
 /** The last lines that a task wrote to stderr or, if there are none, to stdout, with its error if that is further up. */
 export async function lastLines(read: ReadFile, count: number): Promise<string[]> {
   for (const file of ['stderr', 'stdout']) {
-    const { offset: size } = await read(file, -1);
-    const { data } = await read(file, Math.max(0, size - maxReadBytes));
-    const lines = data.split('\n').filter((line) => line.trim() !== '' && !agentLine.test(line));
+    const lines = (await readEnd(read, file)).filter(
+      (line) => line.trim() !== '' && !agentLine.test(line) && !line.startsWith(checkFailureNote),
+    );
     if (lines.length > 0) return excerptOf(lines, count);
   }
   return [];
+}
+
+/** How a task's health check has failed last, such as `exited with 127: sh: curl: not found`. */
+export async function lastCheckFailure(read: ReadFile): Promise<string | undefined> {
+  return (await readEnd(read, 'stderr'))
+    .findLast((line) => line.includes(checkFailureNote))
+    ?.split(checkFailureNote)[1];
+}
+
+async function readEnd(read: ReadFile, file: string): Promise<string[]> {
+  const { offset: size } = await read(file, -1);
+  const { data } = await read(file, Math.max(0, size - maxReadBytes));
+  return data.split('\n').map(hideUriCredentials);
 }

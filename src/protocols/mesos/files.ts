@@ -29,3 +29,6 @@ export function wholeCharacters(data: Uint8Array): number {
   }
   return data.length;
 }
+
+/** Begins the line in a task's `stderr` with which the embedded agent says why a health check has failed. */
+export const checkFailureNote = 'devcluster: the health check ';

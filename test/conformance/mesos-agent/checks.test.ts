@@ -1,9 +1,10 @@
-import { rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { CheckInfo, HealthCheck, TaskStatus } from '../../../src/protocols/mesos/types.ts';
+import { eventually } from '../../support/eventually.ts';
 import {
   commandTask,
   type FakeMaster,
@@ -111,6 +112,15 @@ describe('a health check', () => {
     expect(healthUpdates('command').map((status) => status.healthy)).toEqual([true, false, false]);
     expect(killed.healthy).toBe(false);
     expect(killed.message).toBe('Command terminated with signal Terminated');
+  });
+
+  test("by command writes its exit code and last line to the task's stderr once", async () => {
+    const command = { shell: true, value: 'echo checking; echo no database; sleep 5 & exit 3' };
+    launch('loud', { health_check: { ...quick, type: 'COMMAND', command, consecutive_failures: 2 } });
+    await master.update('loud', 'TASK_KILLED');
+    const stderr = join(work.path, 'slaves/latest/frameworks/framework-1/executors/loud/runs/latest/stderr');
+    const note = 'devcluster: the health check exited with 3: no database';
+    await eventually(async () => expect((await readFile(stderr, 'utf8')).match(/^devcluster: .*/gm)).toEqual([note]));
   });
 
   test('kills with the recorded sequence of statuses', async () => {

@@ -13,6 +13,7 @@ import {
   stream,
 } from '../../docker-engine.ts';
 import type { Session, WindowSize } from '../processes/terminals.ts';
+import type { CommandResult } from '../tasks/probe.ts';
 import { execute, openSession } from './exec.ts';
 
 /** The fields of GET /containers/{id}/json that are used here; the task's status includes all of them. */
@@ -90,8 +91,8 @@ export interface Engine {
     actions: readonly string[],
     signal: AbortSignal,
   ): Promise<AsyncIterable<EngineEvent>>;
-  /** Runs a command in the container. @returns its exit code */
-  exec(container: string, command: readonly string[], signal: AbortSignal): Promise<number>;
+  /** Runs a command in the container. */
+  exec(container: string, command: readonly string[], signal: AbortSignal): Promise<CommandResult>;
   /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
   open(container: string, command: readonly string[], size: WindowSize | undefined): Promise<Session>;
   stats(container: string): Promise<EngineStats>;

@@ -1,20 +1,27 @@
 /** Runs further commands in a container. */
+
 import type { Socket } from 'node:net';
 import { createDemultiplexer } from '../../../protocols/docker-output.ts';
 import { call, type EngineConnection, hijack, stream } from '../../docker-engine.ts';
 import { createOutput, type Session, type WindowSize } from '../processes/terminals.ts';
+import { appendOutput, type CommandResult } from '../tasks/probe.ts';
 
-/** Runs a command in the container. @returns its exit code */
+/** Runs a command in the container. */
 export async function execute(
   engine: EngineConnection,
   container: string,
   command: readonly string[],
   signal: AbortSignal,
-): Promise<number> {
+): Promise<CommandResult> {
   const path = await make(engine, container, { Cmd: command, AttachStdout: true, AttachStderr: true }, signal);
   const json = { Detach: false, Tty: false };
-  for await (const _ of await stream(engine, `${path}/start`, signal, { method: 'POST', json }));
-  return exitCode(engine, path, signal);
+  const split = createDemultiplexer(false);
+  let output = '';
+  for await (const chunk of await stream(engine, `${path}/start`, signal, { method: 'POST', json })) {
+    const { stdout, stderr } = split(chunk);
+    output = [...stdout, ...stderr].reduce(appendOutput, output);
+  }
+  return { exitCode: await exitCode(engine, path, signal), output };
 }
 
 /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */

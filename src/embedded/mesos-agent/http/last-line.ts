@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { lastLinePath } from '../../../protocols/marathon/activity.ts';
+import { checkFailureNote } from '../../../protocols/mesos/files.ts';
 import { readRegular } from '../../../support/files.ts';
 import type { Route } from '../../../support/http-server.ts';
 import { consideredLines, informativeLine } from '../../../support/informative-line.ts';
@@ -49,7 +50,8 @@ async function tailOf(files: Files, path: string): Promise<string> {
     const { size } = await files.read(path, undefined, undefined);
     const { data, offset } = await files.read(path, Math.max(0, size - tailBytes), tailBytes);
     const lines = terminalText(data.toString('utf8'), false).split('\n');
-    const own = lines.slice(offset > 0 ? 1 : 0).filter((line) => line.trim() && !line.startsWith("Fetching URI '"));
+    const isNote = (line: string) => line.startsWith("Fetching URI '") || line.startsWith(checkFailureNote);
+    const own = lines.slice(offset > 0 ? 1 : 0).filter((line) => line.trim() && !isNote(line));
     return own.join('\n');
   } catch {
     // A task that never started has no output.

@@ -1,7 +1,8 @@
 import type { CheckInfo, HealthCheck } from '../../../protocols/mesos/types.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
-import { systemCode } from '../../../support/errors.ts';
+import { messageOf, systemCode } from '../../../support/errors.ts';
 import { firstPauseMs, longerPause } from '../../../support/first-pauses.ts';
+import { createFailureNotes, describeFailure } from './check-failures.ts';
 import type { Environment } from './environment.ts';
 import { defaultDelayMs, type Health, healthSettings, judge } from './health.ts';
 import { offNetwork, type ProbeResult, type Prober, type ProbeTarget } from './probe.ts';
@@ -46,13 +47,23 @@ export function startHealthCheck(
     initializing: start.last === undefined,
     failures: start.last === false ? 1 : 0,
   };
-  const probe = (signal: AbortSignal) =>
-    prober
-      .probe(target, settings.timeoutMs, signal)
-      .then(isHealthy, (error) => (systemCode(error) === offNetwork ? undefined : false));
+  const noteFailure = createFailureNotes(context.directory);
+  let failure: string | undefined;
+  const probe = async (signal: AbortSignal): Promise<boolean | undefined> => {
+    try {
+      failure = describeFailure(await prober.probe(target, settings.timeoutMs, signal));
+    } catch (error) {
+      if (systemCode(error) === offNetwork) return undefined;
+      failure = `failed: ${messageOf(error)}`;
+    }
+    // Anybody can repeat a request, but only the agent sees why a command fails during the grace period.
+    if (target.kind === 'command' && !signal.aborted) noteFailure(failure);
+    return failure === undefined;
+  };
   const count = (success: boolean) => {
     const verdict = judge(health, success, clock.monotonic(), settings.maxFailures);
     health = verdict.health;
+    if (verdict.healthy === false) noteFailure(failure);
     if (verdict.healthy !== undefined) report(verdict.healthy, verdict.kill === true);
   };
   const isEarly = context.probesEarly === true && settings.delayMs === defaultDelayMs;
@@ -107,17 +118,6 @@ function healthTarget(check: HealthCheck, context: CheckContext): ProbeTarget | 
   if (type === 'TCP' && check.tcp) return { kind: 'tcp', port: check.tcp.port };
   if (type === 'COMMAND' && check.command) return { kind: 'command', command: check.command, ...context };
   return undefined;
-}
-
-function isHealthy(result: ProbeResult): boolean {
-  switch (result.kind) {
-    case 'command':
-      return result.exitCode === 0;
-    case 'http':
-      return result.statusCode >= 200 && result.statusCode < 400;
-    case 'tcp':
-      return result.connected;
-  }
 }
 
 /** The `check_status` of a task with a check; it only has the type until there is a result. */

@@ -16,8 +16,19 @@ export type ProbeTarget =
   | { kind: 'http'; scheme: string; port: number; path: string }
   | { kind: 'tcp'; port: number };
 
+export interface CommandResult {
+  exitCode: number;
+  /** The end of what it wrote to stdout and stderr. */
+  output: string;
+}
+
+/** Adds to a command's output, of which only the end is kept. */
+export function appendOutput(output: string, chunk: Buffer): string {
+  return (output + chunk.toString('utf8')).slice(-2000);
+}
+
 export type ProbeResult =
-  | { kind: 'command'; exitCode: number }
+  | ({ kind: 'command' } & CommandResult)
   | { kind: 'http'; statusCode: number }
   | { kind: 'tcp'; connected: boolean };
 
@@ -37,8 +48,8 @@ export interface ProberOptions {
   hosts: readonly string[];
   network: Network;
   clock: Clock;
-  /** Runs a check's command; by default as a process of the agent. @returns the exit code */
-  run?: (command: CommandInfo, signal: AbortSignal) => Promise<number>;
+  /** Runs a check's command; by default as a process of the agent. */
+  run?: (command: CommandInfo, signal: AbortSignal) => Promise<CommandResult>;
 }
 
 export function createProber({ hosts, network, clock, run }: ProberOptions): Prober {
@@ -98,7 +109,7 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
     try {
       if (target.kind === 'http') return await http(target, both);
       if (target.kind === 'tcp') return await tcp(target.port, both);
-      if (run) return { kind: 'command', exitCode: await run(target.command, both) };
+      if (run) return { kind: 'command', ...(await run(target.command, both)) };
       return await runCommand(target, both);
     } catch (error) {
       throw both.aborted ? both.reason : error;
@@ -113,6 +124,8 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
   };
 }
 
+const lastOutputMs = 100;
+
 /**
  * Runs a check's command in the task's sandbox and environment; after the time limit all of its processes are killed.
  */
@@ -122,7 +135,16 @@ function runCommand(target: ProbeTarget & { kind: 'command' }, signal: AbortSign
   const [file = '', ...args] = [...within, ...commandLine(command)];
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
-    const child = spawn(file, args, { cwd: directory, env: environment, detached: true, stdio: 'ignore' });
+    const child = spawn(file, args, {
+      cwd: directory,
+      env: environment,
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    // A child that couldn't be started for lack of file descriptors has no pipes.
+    const pipes = [child.stdout, child.stderr].filter(Boolean);
+    let output = '';
+    for (const pipe of pipes) pipe.on('data', (chunk: Buffer) => (output = appendOutput(output, chunk)));
     const abort = () => {
       if (child.pid !== undefined) signalPid(-child.pid, 'SIGKILL');
       reject(signal.reason);
@@ -133,9 +155,14 @@ function runCommand(target: ProbeTarget & { kind: 'command' }, signal: AbortSign
       done();
       reject(error);
     });
-    child.once('exit', (code) => {
+    child.once('exit', () => {
       done();
-      resolve({ kind: 'command', exitCode: code ?? 255 });
+      // A process that the command has left in the background may hold the pipes open.
+      const timer = setTimeout(() => pipes.map((pipe) => pipe.destroy()), lastOutputMs);
+      child.once('close', (code) => {
+        clearTimeout(timer);
+        resolve({ kind: 'command', exitCode: code ?? 255, output });
+      });
     });
   });
 }

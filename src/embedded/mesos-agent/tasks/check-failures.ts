@@ -1,0 +1,32 @@
+/** Says why a health check has failed. Like an upstream executor, the agent tells only the task's `stderr`. */
+import { checkFailureNote } from '../../../protocols/mesos/files.ts';
+import { informativeLine } from '../../../support/informative-line.ts';
+import { noteInSandbox } from '../sandbox/folders.ts';
+import type { ProbeResult } from './probe.ts';
+
+const longestLine = 200;
+
+/** Continues the words "the health check"; undefined for a healthy result. */
+export function describeFailure(result: ProbeResult): string | undefined {
+  switch (result.kind) {
+    case 'command': {
+      if (result.exitCode === 0) return undefined;
+      const line = informativeLine(result.output.split(/[\r\n]/).filter((each) => each.trim() !== ''));
+      return `exited with ${result.exitCode}${line ? `: ${line.slice(0, longestLine)}` : ''}`;
+    }
+    case 'http':
+      return result.statusCode >= 200 && result.statusCode < 400 ? undefined : `got HTTP status ${result.statusCode}`;
+    case 'tcp':
+      return result.connected ? undefined : "couldn't connect";
+  }
+}
+
+/** @returns a function that writes a failure to the task's `stderr`, unless it repeats the last one */
+export function createFailureNotes(sandbox: string): (failure: string | undefined) => void {
+  let last: string | undefined;
+  return (failure) => {
+    if (failure === undefined || failure === last) return;
+    last = failure;
+    void noteInSandbox(sandbox, checkFailureNote + failure);
+  };
+}
