@@ -12,9 +12,9 @@ interface NameRecord {
   readonly rtype: string;
 }
 
-/** `GET /v1/enumerate` of Mesos-DNS. */
-interface Enumeration {
-  readonly frameworks: readonly { readonly tasks: readonly { readonly records: readonly NameRecord[] }[] }[];
+/** `GET /v1/axfr` of Mesos-DNS: the values by name, for `As`, `AAAAs` and `SRVs`. */
+interface ZoneTransfer {
+  readonly Records: Record<string, Record<string, readonly string[]> | null>;
 }
 
 const columns: Column<NameRecord>[] = [
@@ -24,6 +24,14 @@ const columns: Column<NameRecord>[] = [
 ];
 
 const mostShown = 500;
+
+function listRecords({ Records }: ZoneTransfer): NameRecord[] {
+  return Object.entries(Records).flatMap(([kind, byName]) =>
+    Object.entries(byName ?? {}).flatMap(([name, hosts]) =>
+      hosts.map((host) => ({ name, host, rtype: kind.slice(0, -1) })),
+    ),
+  );
+}
 
 /** The names that Mesos-DNS resolves. */
 export function NamesView() {
@@ -36,11 +44,8 @@ export function NamesView() {
   const { value, error } = useResource(
     async (signal) => {
       if (!isKnown || node === undefined) return isKnown ? [] : undefined;
-      const { frameworks } = await getJson<Enumeration>(`dns/${node}/v1/enumerate`, signal);
-      const records = frameworks.flatMap(({ tasks }) => tasks.flatMap((task) => task.records));
-      return [...new Map(records.map((record) => [keyOf(record), record])).values()].sort((a, b) =>
-        keyOf(a).localeCompare(keyOf(b)),
-      );
+      const transfer = await getJson<ZoneTransfer>(`dns/${node}/v1/axfr`, signal);
+      return listRecords(transfer).sort((a, b) => keyOf(a).localeCompare(keyOf(b)));
     },
     [isKnown, node, mesosChanges.value],
   );

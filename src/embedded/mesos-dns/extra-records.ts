@@ -1,7 +1,9 @@
 import { mangleDomain, rfc1123 } from '../../protocols/dns-labels.ts';
 import { type ExtraNames, parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf, safePath } from '../../protocols/marathon/definition/path-id.ts';
+import { selectBalancerAddresses } from '../../protocols/marathon-lb/addresses.ts';
 import { dcosDomain } from '../../protocols/vips.ts';
+import type { MesosDnsConfig } from './config.ts';
 import { listTaskNames, listVipNames, listZooKeeperNames, type NameEntry } from './dcos-names.ts';
 import type { Records } from './generator.ts';
 import { instanceLabel } from './labels.ts';
@@ -32,6 +34,25 @@ export function addExtraRecords(records: Records, sources: Sources): void {
     addAddresses(records, [name, addresses]);
     if (services.length > 0) records.SRV.set(`${name}.`, new Set(services));
   }
+}
+
+/** Every agent's node has a load balancer, which leaves the host ports of tasks to them. */
+export function findBalancerAddresses(
+  tasks: readonly RunningTask[],
+  records: Records,
+  config: Pick<MesosDnsConfig, 'Listener' | 'Domain'>,
+): string[] {
+  const agents = getAddresses(records, `slave.${config.Domain}`).map((address) => ({
+    address,
+    ports: tasks.filter(({ agentIp }) => agentIp === address).flatMap(listHostPorts),
+  }));
+  return selectBalancerAddresses(config.Listener, agents);
+}
+
+/** Unlike a task's resources, its discovery info also has the ports of a pod. */
+function listHostPorts({ discovery }: RunningTask): number[] {
+  const ports = discovery?.ports ?? [];
+  return ports.filter(({ labels }) => labels['network-scope'] !== 'container').map(({ number }) => number);
 }
 
 function listBalancerNames({ names, tasks, domain, balancer = [] }: Sources): NameEntry[] {
@@ -76,10 +97,10 @@ function belongsTo(task: RunningTask, id: string): boolean {
 
 /** As in Consul, an SRV record has the agent and a host port: the task's first one. */
 function toService(task: RunningTask, domain: string): string[] {
-  const port = task.discovery?.ports.find(({ labels }) => labels['network-scope'] !== 'container');
-  if (!port) return [];
+  const [port] = listHostPorts(task);
+  if (port === undefined) return [];
   const name = instanceLabel(rfc1123(task.discovery?.name ?? ''), task);
-  return [`${name}.${mangleDomain(task.framework, rfc1123)}.slave.${domain}.:${port.number}`];
+  return [`${name}.${mangleDomain(task.framework, rfc1123)}.slave.${domain}.:${port}`];
 }
 
 function getAddresses(records: Records, name: string): string[] {

@@ -24,7 +24,7 @@ import type { Zone } from './answer.ts';
 import { parseArguments } from './arguments.ts';
 import { ConfigError, type MesosDnsConfig, parseConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
-import { addExtraRecords } from './extra-records.ts';
+import { addExtraRecords, findBalancerAddresses } from './extra-records.ts';
 import { createForwarder } from './forward.ts';
 import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
@@ -243,7 +243,7 @@ function generate(server: Server, state: MesosState, masters: string): void {
   const { extraNames } = readSettings(context.env);
   if (extraNames) {
     const tasks = listRunningTasks(state, hosts.resolve);
-    const balancer = extraNames.hasBalancer ? [config.Listener] : undefined;
+    const balancer = extraNames.hasBalancer ? findBalancerAddresses(tasks, records, config) : undefined;
     addExtraRecords(records, { names: extraNames, tasks, domain: config.Domain, balancer });
   }
   server.zone = { config, records, serial: serialAt(context.clock), extraNames };

@@ -2,7 +2,7 @@ import dnsPacket from 'dns-packet';
 import { describe, expect, it } from 'vitest';
 import { defaults } from '../../../src/embedded/mesos-dns/config.ts';
 import { respond } from '../../../src/embedded/mesos-dns/dns-server.ts';
-import { addExtraRecords } from '../../../src/embedded/mesos-dns/extra-records.ts';
+import { addExtraRecords, findBalancerAddresses } from '../../../src/embedded/mesos-dns/extra-records.ts';
 import { generateRecords } from '../../../src/embedded/mesos-dns/generator.ts';
 import { hostsText } from '../../../src/embedded/mesos-dns/hosts-file.ts';
 import { listRunningTasks } from '../../../src/embedded/mesos-dns/running-tasks.ts';
@@ -65,7 +65,7 @@ function serve(tasks: object[], given: Partial<ExtraNames>) {
     const { answers = [], rcode } = await query(name);
     return answers.length > 0 ? answers.map((answer) => (answer as { data: string }).data).sort() : rcode;
   };
-  return { records, query, resolve };
+  return { records, running: sources.tasks, query, resolve };
 }
 
 describe("DC/OS' names", () => {
@@ -164,6 +164,15 @@ describe("the load balancer's names", () => {
       expect(await serve([], { hasBalancer: true }).resolve(name)).toEqual([balancer]);
       expect(await serve([], { dcos }).resolve(name)).toBe('NXDOMAIN');
     }
+  });
+
+  it('lead to the own node, unless a task has port 80 there', () => {
+    const { records, running } = serve([taskOf('/web', '10.0.0.21', { kind: 'pod' })], {});
+    records.A.get('slave.mesos.')!.add('10.0.0.3');
+    const find = () => findBalancerAddresses(running, records, { Listener: agent, Domain: 'mesos' });
+    expect(find()).toEqual([agent]);
+    running[0]!.discovery!.ports[0]!.number = 80;
+    expect(find()).toEqual(['10.0.0.3']);
   });
 
   it("belong to the user's own marathon-lb while that runs", async () => {
