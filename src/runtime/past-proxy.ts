@@ -16,7 +16,8 @@ export function pastProxy(
   const published = Object.values(endpoints)
     .flat()
     .flatMap((url) => (URL.canParse(url) ? new URL(url).hostname : []));
-  const hosts = new Set([...present, ...addresses, ...published, domain]);
+  // Some clients, such as axios, match the names below a domain only if its entry begins with a dot.
+  const hosts = new Set([...present, ...addresses, ...published, domain, `.${domain}`]);
   // For all hosts; curl only knows it alone.
   const list = hosts.has('*') ? '*' : [...hosts].filter(Boolean).join(',');
   return { no_proxy: list, NO_PROXY: list };

@@ -96,14 +96,16 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals,
   return signalPid(group ? -identity.pid : identity.pid, signal);
 }
 
-/** Sends a signal; false if there is no such process or group. @internal */
+/** Sends a signal; false if there is no such process, or no member of the group could get it. @internal */
 export function signalPid(pid: number, signal: NodeJS.Signals): boolean {
   listed = undefined;
   try {
     process.kill(pid, signal);
     return true;
   } catch (error) {
-    if (systemCode(error) === 'ESRCH') return false;
+    const code = systemCode(error);
+    // macOS reports EPERM for a group of zombies. Source: killpg1 in bsd/kern/kern_sig.c of XNU.
+    if (code === 'ESRCH' || (code === 'EPERM' && pid < 0)) return false;
     throw error;
   }
 }

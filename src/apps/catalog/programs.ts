@@ -29,9 +29,14 @@ export function findPrograms(
 function matching(pattern: string): string[] {
   const [before = '', after] = pattern.split('*');
   if (after === undefined) return [pattern];
+  const parent = before.slice(0, before.lastIndexOf('/') + 1);
+  const [suffix = ''] = after.split('/');
   try {
-    const names = readdirSync(before).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
-    return names.map((name) => `${before}${name}${after}`);
+    return readdirSync(parent)
+      .map((name) => `${parent}${name}`)
+      .filter((path) => path.startsWith(before) && path.slice(before.length).endsWith(suffix))
+      .sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+      .map((path) => `${path}${after.slice(suffix.length)}`);
   } catch {
     return [];
   }

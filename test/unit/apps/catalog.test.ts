@@ -215,6 +215,13 @@ describe('as processes', () => {
     });
   });
 
+  it("finds programs where the version is a part of a folder's name, as Homebrew has it", async () => {
+    for (const name of ['db@9', 'db@17', 'other@18', 'db-16-x']) await program(`opt/${name}/bin/db`);
+    const find = (pattern: string) => findPrograms({ programs: ['db'], folders: [join(folder, pattern)] }, {}).db;
+    expect(find('opt/db@*/bin')).toBe(join(folder, 'opt/db@17/bin/db'));
+    expect(find('opt/*-x/bin')).toBe(join(folder, 'opt/db-16-x/bin/db'));
+  });
+
   it('what is missing is named with the package that brings it', async () => {
     await expect(prepare('redis', place({ containers: false }))).rejects.toMatchObject({
       code: 'PROGRAM_MISSING',

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { describe, expect, it } from 'vitest';
-import { identify, isAlive, parseStat, signalProcess } from '../../../src/support/process.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { identify, isAlive, parseStat, signalPid, signalProcess } from '../../../src/support/process.ts';
 
 describe('process identities', () => {
   it('knows a living process and notices its end', async () => {
@@ -19,6 +19,15 @@ describe('process identities', () => {
     const own = identify(process.pid)!;
     expect(isAlive({ ...own, startTime: '1' })).toBe(false);
     expect(signalProcess({ ...own, startTime: '1' }, 'SIGKILL')).toBe(false);
+  });
+
+  it('treats a group of zombies as ended, for which macOS reports EPERM', () => {
+    const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
+      throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
+    });
+    onTestFinished(() => kill.mockRestore());
+    expect(signalPid(-4_194_305, 'SIGKILL')).toBe(false);
+    expect(() => signalPid(4_194_305, 'SIGKILL')).toThrow('EPERM');
   });
 
   it('reads stat lines whatever the command is called', () => {
