@@ -264,6 +264,14 @@ describe.skipIf(none).concurrent('an agent with the Docker containerizer', () =>
     });
   });
 
+  test.skipIf(noLimits)('ends a MESOS container when a child of its command runs out of memory', async () => {
+    const image = { type: 'DOCKER' as const, docker: { name: tinyImage } };
+    const command = `perl -e 'push @all, "a" x 10_000_000 for 1 .. 100'; exec sleep 1000`;
+    const task = commandTask('child-eats', command, { container: { type: 'MESOS', mesos: { image } } });
+    master.send({ type: 'LAUNCH', framework: framework(), task });
+    expect((await master.update('child-eats', 'TASK_FAILED')).reason).toBe('REASON_CONTAINER_LIMITATION_MEMORY');
+  });
+
   test('gives a killed task its grace period, but no more', async () => {
     launch('polite', 'trap "echo bye; exit 3" TERM; echo ready; while :; do sleep 0.05; done', { network: 'NONE' });
     await eventually(async () => expect(await output('polite')).toBe('ready\n'));

@@ -131,7 +131,7 @@ async function follow(task: DockerTask, container: RunningContainer): Promise<St
     signal,
     docker.watch.watch(id, (action) => {
       if (action === 'oom') container.outOfMemory = true;
-      else void look();
+      void look();
     }),
   );
   void output.quiet.then(look);
@@ -198,6 +198,9 @@ async function lookAt(task: DockerTask, container: RunningContainer, again: () =
     const info = await whileAway(() => docker.engine.inspect(container.id), signal);
     if (signal.aborted) return;
     if (!info || (!info.State.Running && !info.State.Restarting)) return await end(task, container, info);
+    container.outOfMemory ||= info.State.OOMKilled;
+    // Mesos' memory isolator destroys a container when any of its processes runs out of memory; Docker doesn't.
+    if (container.outOfMemory && !isDockers(task.spec.task)) return await docker.engine.stop(container.id, 0);
     const address = reachable(info, container.at);
     if (address !== undefined) container.forwarder?.retarget(address);
   } catch (error) {
@@ -221,7 +224,7 @@ async function end(task: DockerTask, container: RunningContainer, info: Containe
   };
   const settled = settle();
   const how = (isDockers(spec.task) ? undefined : endBySignal(status)) ?? { status };
-  onEnd({ how, outOfMemory: status === 137 && (OOMKilled || outOfMemory), settled });
+  onEnd({ how, outOfMemory: (status === 137 || !isDockers(spec.task)) && (OOMKilled || outOfMemory), settled });
   await settled;
 }
 
