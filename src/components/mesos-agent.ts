@@ -147,6 +147,9 @@ const realFlags: Settings = {
   docker: inAgent.docker,
   isolation: 'posix/cpu,posix/mem,filesystem/posix',
   executor_registration_timeout: '5mins',
+  // clusterd's Docker executor aborts without these (src/launcher/docker_executor.cpp). The folder stays empty.
+  network_cni_config_dir: '/etc/devcluster/cni',
+  network_cni_plugins_dir: '/etc/devcluster/cni',
 };
 
 /**
@@ -181,6 +184,8 @@ function realAgent(context: ComponentContext): {
     container: {
       entrypoint: ['/bin/sh', inAgent.supervisor, ...(entrypoint ?? ['mesos-agent'])],
       hostPid: true,
+      // It mounts persistent volumes into sandboxes, and the folder of CNI networks at its start.
+      mountsFileSystems: true,
       capabilities: { add: ['SYS_ADMIN', 'SYS_PTRACE'], drop: [] },
       binds: [
         { source: engineSocket, target: engineSocket, readOnly: false },

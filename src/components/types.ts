@@ -84,6 +84,8 @@ export interface ContainerPlan {
   /** Whether it sees the processes of the engine's machine, including those of task containers. */
   hostPid: boolean;
   capabilities: { add: readonly string[]; drop: readonly string[] };
+  /** Whether it mounts file systems, which Docker's AppArmor profile denies whatever its capabilities are. */
+  mountsFileSystems?: true;
   /** Paths of the engine's machine. */
   binds: readonly { source: string; target: string; readOnly: boolean }[];
   /** Paths that are kept in volumes of the node when the container is recreated. */

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The docker command of a Mesos agent whose Docker engine other agents share. It says whose containers are whose, shows
 # the agent only its own, gives tasks a place in the cluster's network, and describes images as old and new agents read
-# them. Everything else goes to the real command.
+# them. It also gives tasks their persistent volumes. Everything else goes to the real command.
 
 # VALUES
 real=${DEVCLUSTER_DOCKER_CLI:-}
@@ -178,6 +178,32 @@ is_left_out() {
   esac
 }
 
+# Mesos mounts a persistent volume into the sandbox, but only the agent's container sees that mount: to the engine, the
+# folder is empty. So the engine gets the volume's own folder, which has the same path for both. Sources:
+# updatePersistentVolumes in src/slave/containerizer/docker.cpp, and src/slave/paths.cpp, of Apache Mesos.
+
+# Sets `volume` to the persistent volume that is mounted at a folder of a sandbox; fails if there is none.
+find_volume() {
+  for volume in "${1%%/slaves/*}"/volumes/roles/*/*; do
+    # shellcheck disable=SC3013 # dash, bash and BusyBox all have -ef
+    if [ "$1" -ef "$volume" ]; then return 0; fi
+  done
+  return 1
+}
+
+# Sets `resolved` to the engine's path for a path in a sandbox, which may lead into a persistent volume.
+resolve_path() {
+  resolved=$1
+  parent=$1
+  while [ "${parent%/slaves/*}" != "$parent" ]; do
+    if find_volume "$parent"; then
+      resolved=$volume${1#"$parent"}
+      return
+    fi
+    parent=${parent%/*}
+  done
+}
+
 mappings=
 more=
 left_out=
@@ -191,6 +217,21 @@ while [ "$rest" -gt 0 ]; do
     more=
     if [ "$key" = publish ]; then mappings="$mappings $word"; fi
     if [ -n "$left_out" ]; then continue; fi
+    source=${word%%:*}
+    case $key:$source in
+      v:/*/slaves/*)
+        target=${word#*:}
+        resolve_path "$source"
+        set -- "$@" "$resolved:$target"
+        # The sandbox itself gets each of its volumes as a further mount.
+        for child in "$source"/* "$source"/.[!.]*; do
+          if [ ! -d "$child" ] || ! find_volume "$child"; then continue; fi
+          if [ -w "$child" ]; then access=rw; else access=ro; fi
+          set -- "$@" -v "$volume:${target%%:*}/${child##*/}:$access"
+        done
+        continue
+        ;;
+    esac
   elif [ -z "$image_seen" ]; then
     case $word in
       --) continue ;;

@@ -25,6 +25,8 @@ for word in "$@"; do
     --work_dir=*)
       for file in "$root"/meta/slaves/latest/frameworks/*/executors/*/runs/*/pids/forked.pid; do bury "$file"; done
       ;;
+    # The agent doesn't start without this folder.
+    --network_cni_config_dir=*) mkdir -p "$root" ;;
     --runtime_dir=*)
       # Containers, and those inside them.
       for folder in "$root"/containers/* "$root"/containers/*/containers/* "$root"/containers/*/containers/*/containers/*; do

@@ -124,6 +124,26 @@ describe.skipIf(none)('real agents on one engine', () => {
     expect(await byWrapper(1, 'inspect', 'devcluster-test/nobody-has:1')).toBe('[]\n');
   });
 
+  it('give a task the persistent volume that Mesos has mounted in its sandbox', async () => {
+    const { Config } = await docker.getContainer(agent(1)).inspect();
+    const work = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length);
+    const volume = `${work}/volumes/roles/db/db#data#1`;
+    for (const attempt of ['first', 'second']) {
+      const sandbox = `${work}/slaves/test/frameworks/f/executors/db/runs/${attempt}`;
+      const binds = `-v ${sandbox}/data:/var/lib/db:rw -v ${sandbox}:/mnt/mesos/sandbox`;
+      const writes = `echo ${attempt} >>/var/lib/db/log; echo again >>/mnt/mesos/sandbox/data/log`;
+      const steps = [
+        `mkdir -p '${volume}' ${sandbox}/data`,
+        `mount --bind '${volume}' ${sandbox}/data`,
+        `${wrapper.join(' ')} run --rm ${binds} --net none ${testImages.mesosBare} sh -c '${writes}'`,
+        `umount ${sandbox}/data`,
+        `rm -r ${work}/slaves/test`,
+      ];
+      expect(await inAgent(1, ['sh', '-c', `exec 2>&1; ${steps.join(' && ')}`])).toBe('');
+    }
+    expect(await inAgent(1, ['cat', `${volume}/log`])).toBe('first\nagain\nsecond\nagain\n');
+  });
+
   it('reach tasks of all kinds by their node and host port, from each node and from the laptop', async () => {
     const [command, host, bridge, user, foreign] = ports as [number, number, number, number, number];
     const mapped = (port: number) => ['-p', `${port}:8080/tcp`];

@@ -199,12 +199,18 @@ describe.skipIf(none)('a cluster of real programs', () => {
   it.skipIf(withoutMesos)('gives an agent the processes, rights and paths without which its tasks fail', async () => {
     const { HostConfig, Mounts, Config } = await container('node-1', 'mesos-agent').inspect();
     expect(HostConfig).toMatchObject({ PidMode: 'host', CapAdd: ['CAP_SYS_ADMIN', 'CAP_SYS_PTRACE'].map(plain) });
+    expect(HostConfig.SecurityOpt).toContain('apparmor=unconfined');
     const workDir = Config.Cmd?.find((word) => word.startsWith('--work_dir='))?.slice('--work_dir='.length) ?? '';
     const volume = Mounts.find(({ Type, Destination }) => Type === 'volume' && workDir.startsWith(Destination));
     expect(volume?.Source).toBe(volume?.Destination);
     expect(Config.Cmd).toEqual(
       expect.arrayContaining(['--docker_kill_orphans=false', '--launcher=posix', '--docker=/etc/devcluster/docker']),
     );
+  });
+
+  it.skipIf(!isReal('marathon'))("limits Marathon's open files to a number that Java 8 can allocate", async () => {
+    const { HostConfig } = await container('node-1', 'marathon').inspect();
+    expect(HostConfig.Ulimits).toEqual([{ Name: 'nofile', Soft: 16_384, Hard: 16_384 }]);
   });
 
   it("runs an app whose tasks survive a restart of their agent's process", async () => {
@@ -287,6 +293,33 @@ describe.skipIf(none)('a cluster of real programs', () => {
       expect(answers).toHaveLength(2);
     });
     await place.json('remove', '/boxed');
+  });
+
+  it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
+    const definition = {
+      id: '/stateful',
+      // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
+      cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; exec sleep 3600',
+      cpus: 0.1,
+      mem: 32,
+      taskKillGracePeriodSeconds: 1,
+      container: {
+        type: 'DOCKER',
+        docker: { image: references['mesos-agent'] },
+        volumes: [
+          { containerPath: 'data', mode: 'RW', persistent: { size: 16 } },
+          { containerPath: '/state', hostPath: 'data', mode: 'RW' },
+        ],
+      },
+      upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
+    };
+    await writeFile(join(place.folder, 'stateful.json'), JSON.stringify(definition));
+    const logs = async () => (await place.run('logs', '/stateful')).stdout;
+    await place.json('deploy', 'stateful.json');
+    await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
+    await place.json('restart-app', '/stateful');
+    await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
+    await place.json('remove', '/stateful');
   });
 
   it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import type { ContainerCreateOptions } from 'dockerode';
+import type { ContainerCreateOptions, Ulimit } from 'dockerode';
 import { labels, networkName, portForwarderName } from '../../components/docker-names.ts';
 import type { EngineTraits } from '../../components/image-sets.ts';
 import type { ClusterPlan, ContainerPlan, NodePlan } from '../../plan/types.ts';
@@ -119,6 +119,8 @@ function filesBeside(
   return own.length === 0 ? {} : { volumes: [...mountsOf(spec.options), ...own] };
 }
 
+const toUlimit = ({ Name, Soft, Hard }: Ulimit) => [Name, { soft: Soft, hard: Hard }];
+
 /** @param joins the node whose holder's network it joins */
 function toService(plan: ClusterPlan, { name, options }: ContainerSpec, joins?: NodePlan): Record<string, unknown> {
   const { HostConfig = {} } = options;
@@ -144,6 +146,8 @@ function toService(plan: ClusterPlan, { name, options }: ContainerSpec, joins?: 
     ...(HostConfig.PidMode ? { pid: HostConfig.PidMode } : {}),
     ...(HostConfig.CapAdd ? { cap_add: HostConfig.CapAdd } : {}),
     ...(HostConfig.CapDrop ? { cap_drop: HostConfig.CapDrop } : {}),
+    ...(HostConfig.SecurityOpt ? { security_opt: HostConfig.SecurityOpt } : {}),
+    ...(HostConfig.Ulimits ? { ulimits: Object.fromEntries(HostConfig.Ulimits.map(toUlimit)) } : {}),
     ...(memory ? { mem_limit: memory } : {}),
     ...(joins ? { network_mode: `service:${joins.name}`, depends_on: [joins.name] } : networkOf(plan, options)),
   };

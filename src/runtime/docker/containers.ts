@@ -193,6 +193,12 @@ function accessOf({ portForwarder }: ClusterPlan): Pick<HostSpec, 'access' | 'fo
   };
 }
 
+/**
+ * Java 8 allocates a table for all files that it may open, and aborts where Docker's default is a billion, as on Fedora.
+ * The number is low because an engine without CAP_SYS_RESOURCE can't grant more than it has.
+ */
+const maxOpenFiles = 16_384;
+
 /** A real program in a container of its own, as its image expects it. */
 function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node: NodePlan, service: ServicePlan) {
   const { container: own } = service;
@@ -233,6 +239,8 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
       ...(own?.hostPid ? { PidMode: 'host', CgroupnsMode: 'host' } : {}),
       CapAdd: own?.capabilities.add.length ? own.capabilities.add : undefined,
       CapDrop: own?.capabilities.drop.length ? own.capabilities.drop : undefined,
+      SecurityOpt: own?.mountsFileSystems && ['apparmor=unconfined'],
+      Ulimits: [{ Name: 'nofile', Soft: maxOpenFiles, Hard: maxOpenFiles }],
       Memory: own?.memory,
     },
   };

@@ -1,6 +1,6 @@
 /** @module-tag slow */
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -134,6 +134,21 @@ describe.skipIf(skipped(shells.length > 0, "tests of the agent's docker command"
         'web',
       ];
       expect(await commands(task(network, { ports }))).toEqual([[...before, ...onHost, ...after]]);
+    });
+
+    it("gives a task its persistent volumes' own folders, since the engine doesn't see the agent's mounts", async () => {
+      const sandbox = join(folder, 'work/slaves/S0/frameworks/f/executors/db.1/runs/c1');
+      const [volume, other] = ['db#data#1', 'db#data#2'].map((id) => join(folder, 'work/volumes/roles/eng dev', id));
+      for (const path of [`${sandbox}/logs`, `${volume}/wal`, other!]) mkdirSync(path, { recursive: true });
+      // The script can't tell this link from a bind mount.
+      symlinkSync(volume!, join(sandbox, 'data'));
+      const run = (...binds: string[]) => ['run', ...binds.flatMap((bind) => ['-v', bind])];
+      const others = [`${sandbox}/logs:/logs:rw`, '/etc:/host:ro', `${sandbox}:/mnt/mesos/sandbox`];
+      const given = run(`${sandbox}/data:/var/lib/db:rw`, `${sandbox}/data/wal:/wal:ro`, ...others);
+      const mapped = [`${volume}:/var/lib/db:rw`, `${volume}/wal:/wal:ro`, ...others];
+      expect(await commands([...given, 'db:1', '-v', `${sandbox}/data:/x`])).toEqual([
+        [...run(...mapped, `${volume}:/mnt/mesos/sandbox/data:rw`), ...ours, 'db:1', '-v', `${sandbox}/data:/x`],
+      ]);
     });
 
     it("warns about options that a host task can't have", async () => {

@@ -141,6 +141,12 @@ describe.skipIf(skipped(shells.length > 0, 'tests of the supervisor of agents', 
       expect(existsSync(join(folder, 'agent'))).toBe(false);
     });
 
+    it("creates the folder of the agent's CNI networks", async () => {
+      expect(await ended(supervise(`test -d ${folder}/cni && exit 4`, `--network_cni_config_dir=${folder}/cni`))).toBe(
+        4,
+      );
+    });
+
     it('ends at once while the agent is stopped', async () => {
       const child = supervise(agent);
       await expect.poll(starts, eventually).toHaveLength(1);

@@ -34,7 +34,7 @@ export const testImages = {
 } as const;
 
 const tools =
-  'dash env cat ls mkdir mkfifo rm cp mv ln chmod chown id sleep head tail grep sed tr wc date true false hostname ps setpriv mktemp stat touch getent basename dirname readlink cut sort kill expr'.split(
+  'dash env cat ls mkdir mkfifo rm cp mv ln chmod chown id sleep head tail grep sed tr wc date true false hostname ps setpriv mktemp stat touch getent basename dirname readlink cut sort kill expr mount umount'.split(
     ' ',
   );
 const zookeeperHome = 'apache-zookeeper-3.8.0-bin';

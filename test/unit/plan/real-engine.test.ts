@@ -78,6 +78,7 @@ describe('the plan of real programs in Docker', () => {
     expect(container).toMatchObject({
       entrypoint: ['/bin/sh', '/etc/devcluster/supervise', 'mesos-agent'],
       hostPid: true,
+      mountsFileSystems: true,
       capabilities: { add: ['SYS_ADMIN', 'SYS_PTRACE'] },
       supervisor: { stop: 'SIGUSR1', start: 'SIGUSR2', stoppedFile: '/tmp/.devcluster-stopped' },
     });
@@ -89,6 +90,8 @@ describe('the plan of real programs in Docker', () => {
     expect(args).toEqual(
       expect.arrayContaining([
         '--launcher=posix',
+        '--network_cni_config_dir=/etc/devcluster/cni',
+        '--network_cni_plugins_dir=/etc/devcluster/cni',
         '--docker_kill_orphans=false',
         '--docker=/etc/devcluster/docker',
         '--containerizers=docker,mesos',

@@ -1,0 +1,48 @@
+/**
+ * What upstream agents can't run with the flags that they have. Sources: src/slave/containerizer/mesos/containerizer.cpp,
+ * provisioner/provisioner.cpp and isolators/filesystem/posix.cpp of Apache Mesos.
+ */
+import { allApps, type Definitions, imagesOf, isPod } from '../../apps/definitions/definition.ts';
+import { servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan, ServicePlan } from '../../plan/types.ts';
+import { DevclusterError } from '../../support/errors.ts';
+
+/** The fields of a valid app or pod that matter here. */
+interface RunSpec {
+  container?: { type?: string; volumes?: { hostPath?: string }[] };
+  volumes?: { persistent?: unknown }[];
+}
+
+/** @throws DevclusterError usage / UNSUPPORTED_BY_AGENTS, which names every app and pod that can't run */
+export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Definitions[]): void {
+  const agent = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-agent');
+  if (agent?.engine !== 'mesos') return;
+  const problems = definitions.flatMap(allApps).flatMap(({ id, definition }) => {
+    const problem = findProblem(agent, definition);
+    return problem ? [`  ${id}: ${problem}`] : [];
+  });
+  if (problems.length === 0) return;
+  const message = ["This cluster's upstream agents can't run:", ...problems].join('\n');
+  throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
+    hint: 'Use apps with "type": "DOCKER", or a cluster with --engine embedded, which runs these as they are.',
+  });
+}
+
+function findProblem(agent: ServicePlan, definition: Readonly<Record<string, unknown>>): string | undefined {
+  const { container, volumes } = definition as RunSpec;
+  if (!isPod(definition) && container?.type !== 'MESOS') return undefined;
+  if (imagesOf(definition).length > 0 && !readFlag(agent, 'image_providers'))
+    return "an image in a MESOS container or a pod needs the agents' flag image_providers";
+  const isolators = readFlag(agent, 'isolation')?.split(',') ?? [];
+  if (isolators.includes('filesystem/linux')) return undefined;
+  if (container?.volumes?.some(({ hostPath }) => hostPath !== undefined))
+    return 'a volume with a hostPath in a MESOS container needs the isolator filesystem/linux';
+  if (volumes?.some(({ persistent }) => persistent) && !isolators.includes('volume/sandbox_path'))
+    return "a pod's persistent volume needs the isolator volume/sandbox_path, or its data would be lost";
+  return undefined;
+}
+
+function readFlag({ args, env }: ServicePlan, name: string): string | undefined {
+  const prefix = `--${name}=`;
+  return args.find((arg) => arg.startsWith(prefix))?.slice(prefix.length) ?? env[`MESOS_${name.toUpperCase()}`];
+}
