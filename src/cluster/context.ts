@@ -34,7 +34,7 @@ export function createClusterContext(options: {
     probe,
     async survey({ runtime }) {
       if (runtime === 'process') return undefined;
-      survey ??= surveyEngine(options.env, runtime);
+      survey ??= surveyEngine(options.env, { runtime, progress: options.progress, signal: options.signal });
       return survey;
     },
     runtime(kind) {

@@ -1,11 +1,12 @@
 import type { RecordType } from 'dns-packet';
-import { askDns, type DnsReply } from '../clients/dns.ts';
 import { notInCluster } from '../clients/http.ts';
 import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, Site } from '../plan/types.ts';
+import { type DnsReply, parseDnsServer, queryDns } from '../protocols/dns-query.ts';
 import { isDcosName, isExtraName } from '../protocols/extra-names.ts';
 import { readSettings } from '../protocols/server-settings.ts';
 import { DevclusterError } from '../support/errors.ts';
+import { mayLackUdp } from './udp-check.ts';
 
 interface Cluster {
   plan: ClusterPlan;
@@ -21,15 +22,16 @@ const forwardedTimeoutMs = 4800;
  */
 export async function lookUp(cluster: Cluster, name: string, type: RecordType): Promise<DnsReply> {
   const { plan } = cluster;
+  // Mesos-DNS forwards a question by the transport that it came by, and some nameservers serve only UDP.
+  const forwarded = { transport: mayLackUdp(plan) ? 'tcp' : 'udp', timeoutMs: forwardedTimeoutMs } as const;
   let failure: unknown = notInCluster('Mesos-DNS');
   for (const address of plan.endpoints.dns) {
-    const colon = address.lastIndexOf(':');
-    const server = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
-    const askOwn = () => askDns(server, `leader.${forwardingOf(plan).domain}`, 'A');
+    const server = parseDnsServer(address);
+    const askOwn = () => queryDns(server, { name: `leader.${forwardingOf(plan).domain}`, type: 'A' });
     try {
-      if (!isForwarded(plan, name)) return await askDns(server, name, type);
+      if (!isForwarded(plan, name)) return await queryDns(server, { name, type });
       await askOwn();
-      const reply = await askDns(server, name, type, forwardedTimeoutMs).catch(() => undefined);
+      const reply = await queryDns(server, { name, type }, forwarded).catch(() => undefined);
       if (reply) return reply;
       await askOwn();
     } catch (error) {

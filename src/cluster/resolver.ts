@@ -128,6 +128,24 @@ export async function installedResolver(records: Records, cluster: string): Prom
   return text === undefined ? undefined : (JSON.parse(text) as Installed);
 }
 
+/** Whether the machine still has what was installed. A reboot removes the link of systemd-resolved. */
+export async function isResolverActive(installed: Installed): Promise<boolean> {
+  const file = fileOf(installed);
+  if (file !== undefined) return (await readTextIfExists(file))?.startsWith(`${mark(installed.cluster)}\n`) === true;
+  return (await readTextIfExists('/proc/net/dev'))?.includes(`${linkOf(installed.cluster)}:`) === true;
+}
+
+export async function warnOfLostResolver(
+  { records, progress }: Pick<ClusterContext, 'records' | 'progress'>,
+  cluster: string,
+): Promise<void> {
+  const installed = await installedResolver(records, cluster);
+  if (installed && !(await isResolverActive(installed)))
+    progress.warn(
+      `${installed.kind} no longer resolves names in '${installed.domain}', as happens after a reboot. Run \`devcluster resolver install\` again, or \`devcluster resolver remove\``,
+    );
+}
+
 /** @throws DevclusterError conflict when another cluster or program has the domain, missing without root's rights */
 export async function installResolver(context: ClusterContext, setup: ResolverSetup): Promise<void> {
   const { servers: _, ...installed } = setup;
@@ -157,7 +175,7 @@ export async function uninstallResolver({ records, progress }: ClusterContext, c
   const installed = await installedResolver(records, cluster);
   if (!installed) return false;
   const script = removeScript(installed);
-  if (!(await runAsRoot(script)))
+  if ((await isResolverActive(installed)) && !(await runAsRoot(script)))
     progress.warn(`the machine's resolver still knows the cluster's DNS names; this removes them, as root:\n${script}`);
   await rm(noteIn(records, cluster), { force: true });
   return true;

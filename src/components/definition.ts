@@ -9,8 +9,6 @@ export type Health =
       register?: Register;
       /** Problems that don't keep it from working, as parts of sentences. */
       troubles?: readonly string[];
-      /** When the last request that it didn't answer was sent, by `performance.now()`. */
-      unansweredMs?: number;
     }
   /** @property reason why it isn't, as a part of a sentence */
   | { ready: false; reason: string };

@@ -1,7 +1,7 @@
-import { Resolver } from 'node:dns/promises';
 import { posix } from 'node:path';
+import { queryDns } from '../protocols/dns-query.ts';
 import { toVariables } from '../protocols/server-settings.ts';
-import { systemCode, valueOr } from '../support/errors.ts';
+import { valueOr } from '../support/errors.ts';
 import { type ComponentContext, namesForTasks, publishedAddress, servicePlan, zkUrl } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits, type Sign } from './definition.ts';
 import { mesosPath } from './mesos-master.ts';
@@ -70,44 +70,11 @@ function toJson(text: string): unknown {
   return valueOr(() => JSON.parse(text), text);
 }
 
-/**
- * How long to wait for an answer before asking again: over UDP, a server that doesn't listen yet may just stay silent.
- */
-const dnsPatienceMs = 50;
-
+/** Queries over TCP, since a virtual machine with Docker may forward no UDP. */
 async function probe({ host, port, name }: Question, limits: ProbeLimits): Promise<Health> {
-  const resolver = new Resolver({ timeout: limits.timeoutMs, tries: 1 });
-  resolver.setServers([`${host}:${port}`]);
-  const cancel = () => resolver.cancel();
-  limits.signal?.addEventListener('abort', cancel);
-  let again: NodeJS.Timeout | undefined;
-  const deadline = performance.now() + limits.timeoutMs;
-  try {
-    return await new Promise<Health>((resolve, reject) => {
-      const ask = (unansweredMs?: number) => {
-        const askedMs = performance.now();
-        resolver.resolve4(name).then(
-          (addresses) => {
-            if (addresses.length === 0) resolve(notReady(`it knows no ${name}`));
-            else resolve({ ready: true, leader: false, ...(unansweredMs === undefined ? {} : { unansweredMs }) });
-          },
-          (error: unknown) => {
-            const code = systemCode(error);
-            if (code === 'ENOTFOUND' || code === 'ENODATA') resolve(notReady(`it knows no ${name} yet`));
-            else if (code === 'ECONNREFUSED') resolve(notReady('it does not answer'));
-            else if (code !== 'ETIMEOUT') reject(error);
-            else if (performance.now() >= deadline) resolve(notReady('it does not answer'));
-          },
-        );
-        again = setTimeout(() => ask(askedMs), dnsPatienceMs);
-      };
-      ask();
-    });
-  } finally {
-    clearTimeout(again);
-    resolver.cancel();
-    limits.signal?.removeEventListener('abort', cancel);
-  }
+  const reply = await queryDns({ host, port }, { name, type: 'A' }, limits).catch(() => undefined);
+  if (!reply) return notReady('it does not answer');
+  return reply.answers.length > 0 ? { ready: true, leader: false } : notReady(`it knows no ${name} yet`);
 }
 
 const signs: readonly Sign[] = [

@@ -172,7 +172,7 @@ export interface Runtime {
    * Opens the published ports, if that takes something besides the units.
    * @throws DevclusterError conflict: another program has one of the ports
    */
-  openPorts?(plan: ClusterPlan): Promise<void>;
+  openPorts?(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
   /** The state of what `openPorts` has started; undefined if nothing was needed. */
   inspectPorts?(plan: ClusterPlan): Promise<PortsStatus | undefined>;
   /** Starts the unit unless it is running; resolves when it has started, not when it is ready. */

@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
 
 /** What Docker 29 speaks, by the version history of its API. */
 const oldest = 44;
@@ -23,10 +24,12 @@ export interface NewerApi {
  * A proxy for an engine that answers as documented for Docker 29: API versions below 1.44 are refused, and from 1.52 on
  * deprecated fields are missing.
  * @param more further changes of answers, by their path without the query
+ * @param onCreate changes the options of a new container
  */
 export async function startNewerApi(
   engineSocket: string,
   more: (route: string, message: Json) => void = () => {},
+  onCreate?: (container: Json) => void,
 ): Promise<NewerApi> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-api-'));
   const socketPath = join(folder, 'docker.sock');
@@ -54,6 +57,8 @@ export async function startNewerApi(
       reply.writeHead(400, { 'Content-Type': 'application/json' }).end(JSON.stringify({ message }));
     });
     if (!way) return;
+    const isChanged = onCreate && way.path.startsWith('/containers/create');
+    if (isChanged) delete asked.headers['content-length'];
     const call = request({ socketPath: engineSocket, method: asked.method, path: way.path, headers: asked.headers });
     call.once('response', (answer) => {
       // One side goes away while the other is still at it: streams of events and logs end so.
@@ -62,7 +67,14 @@ export async function startNewerApi(
     });
     call.once('error', () => reply.destroy());
     reply.once('close', () => call.destroy());
-    asked.pipe(call);
+    if (!isChanged) return void asked.pipe(call);
+    json(asked).then(
+      (container) => {
+        onCreate(container as Json);
+        call.end(JSON.stringify(container));
+      },
+      () => call.destroy(),
+    );
   });
   // What `docker exec` and `attach` become: bytes in both directions.
   server.on('upgrade', (asked: IncomingMessage, client: Socket, head: Buffer) => {

@@ -11,8 +11,8 @@ import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
-import { startNewerApi } from './newer-api.ts';
-import { engineAnswers, socketPath, testEngine } from './test-engine.ts';
+import { engineAnswers, testEngine } from './test-engine.ts';
+import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
 const notRoot = skipped(process.getuid?.() === 0, 'another user of the machine', 'it needs root');
@@ -146,23 +146,40 @@ describe.skipIf(none)('a single node in Docker', () => {
   });
 });
 
-describe.skipIf(none)('a cluster whose engine is in a virtual machine', () => {
+describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwards only TCP, late', () => {
+  let engine: Awaited<ReturnType<typeof startVmEngine>>;
+  let place: DockerWorkplace;
+  let status: StatusDocument;
+
+  beforeAll(async () => {
+    engine = await startVmEngine();
+    place = await createDockerWorkplace({ DOCKER_HOST: `unix://${engine.socketPath}` });
+    status = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+  });
+  afterAll(async () => {
+    await place?.close();
+    await engine?.close();
+  });
+
   it('has few ports, which Docker publishes', async () => {
-    const api = await startNewerApi(socketPath, (route, message) => {
-      if (route === '/info') message.Name = 'docker-desktop';
-    });
-    const place = await createDockerWorkplace({ DOCKER_HOST: `unix://${api.socketPath}` });
-    try {
-      const { endpoints, portForwarder } = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
-      expect(portForwarder).toBeUndefined();
-      expect((await httpCall(`${endpoints?.marathon}/v2/info`)).status).toBe(200);
-      const { NetworkSettings } = await place.inspect('node-1');
-      const addresses = Object.values(NetworkSettings.Ports).flatMap((ports) => ports ?? []);
-      expect(addresses).toHaveLength(19);
-      for (const { HostIp } of addresses) expect(HostIp).toMatch(/^127\./);
-    } finally {
-      await place.close();
-      await api.close();
+    expect(status.portForwarder).toBeUndefined();
+    expect((await httpCall(`${status.endpoints?.marathon}/v2/info`)).status).toBe(200);
+    const { NetworkSettings } = await place.inspect('node-1');
+    const addresses = Object.values(NetworkSettings.Ports).flatMap((ports) => ports ?? []);
+    expect(addresses).toHaveLength(19);
+    for (const { HostIp } of addresses) expect(HostIp).toMatch(/^127\./);
+  });
+
+  it('resolves names, and says that other clients need TCP', async () => {
+    expect((await place.run('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
+    for (const command of [['doctor'], ['env'], ['resolver', 'status']]) {
+      const { stdout, stderr } = await place.run(...command);
+      expect(stdout + stderr, command[0]).toContain("Docker doesn't forward UDP");
     }
+  });
+
+  it('starts at the same ports right after it was stopped', async () => {
+    await place.json('stop');
+    expect((await place.json<StatusDocument>('up', '--no-samples')).endpoints).toEqual(status.endpoints);
   });
 });

@@ -1,7 +1,7 @@
 import type { RecordType } from 'dns-packet';
-import type { DnsReply } from '../../clients/dns.ts';
 import { explainFailure, lookUp } from '../../cluster/look-up.ts';
 import { ownAddressTowards } from '../../cluster/own-address.ts';
+import type { DnsReply } from '../../protocols/dns-query.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { openCluster } from '../open-cluster.ts';

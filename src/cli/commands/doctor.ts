@@ -3,7 +3,7 @@ import { loadConfig } from '../../config/load.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { sizeOfTrash } from '../full-disk.ts';
-import { clusterContext } from '../open-cluster.ts';
+import { clusterContext, openCluster } from '../open-cluster.ts';
 
 /** The configuration's settings for images; if it can't be read, other commands report that. */
 async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput, 'config'>> {
@@ -21,6 +21,7 @@ export async function run(context: Context<'doctor'>): Promise<number> {
   const checks = await runChecks({
     root: records.paths.root,
     trashBytes: () => sizeOfTrash(context),
+    plan: (await openCluster(context).catch(() => undefined))?.plan,
     env: context.env,
     network: context.options.network === true,
     ...(await configured(context)),

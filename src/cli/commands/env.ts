@@ -1,6 +1,7 @@
 import { askTroubles } from '../../apps/troubles/ask.ts';
 import { clusterEnvironment } from '../../cluster/environment.ts';
 import { askLostNodes, describe } from '../../cluster/status.ts';
+import { describeMissingUdp } from '../../cluster/udp-check.ts';
 import { entryVariables } from '../../operations/environment.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { pastProxy } from '../../runtime/past-proxy.ts';
@@ -21,6 +22,8 @@ export async function run(context: Context<'env'>): Promise<void> {
     ...clusterEnvironment(plan, endpoints),
     ...pastProxy(context.env, { ...plan, addresses }),
   };
+  const missingUdp = variables.MESOS_DNS_SERVER && (await describeMissingUdp(plan));
+  if (missingUdp) context.progress.note(`MESOS_DNS_SERVER: ${missingUdp.title}.`);
   const shell = context.options.shell ?? guessShell(context.env.SHELL);
   const lines = Object.entries(variables).map(([name, value]) => assignment(shell, name, value));
   context.output.result(variables, lines.join('\n'));

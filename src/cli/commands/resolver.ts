@@ -4,9 +4,12 @@ import {
   installedResolver,
   installResolver,
   installScript,
+  isResolverActive,
   removeScript,
   uninstallResolver,
+  warnOfLostResolver,
 } from '../../cluster/resolver.ts';
+import { describeMissingUdp } from '../../cluster/udp-check.ts';
 import { retry } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
@@ -20,7 +23,12 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   const installed = await installedResolver(cluster.context.records, record.name);
   const chosen = context.options.for;
   const action = context.arguments.action ?? 'status';
-  if (action === 'status') return printStatus(context, cluster, domain, installed !== undefined);
+  const missingUdp = action === 'remove' ? undefined : await describeMissingUdp(plan);
+  if (missingUdp) context.progress.warn(`${missingUdp.title}. ${missingUdp.hint}`);
+  if (action === 'status') {
+    await warnOfLostResolver(cluster.context, record.name);
+    return printStatus(context, cluster, domain, installed !== undefined && (await isResolverActive(installed)));
+  }
 
   const kind = chosen ?? installed?.kind ?? findResolver();
   const setup = { kind, cluster: record.name, domain, servers: plan.endpoints.dns };

@@ -1,6 +1,7 @@
 import { askTroubles } from '../../apps/troubles/ask.ts';
 import type { Trouble } from '../../apps/troubles/trouble.ts';
 import { clientsOf } from '../../cluster/clients.ts';
+import { warnOfLostResolver } from '../../cluster/resolver.ts';
 import { accessNotesOf, describe, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { Deployed } from '../../operations/deploy/deploy.ts';
@@ -13,6 +14,7 @@ import { exitCodes } from '../../support/errors.ts';
 import { trace } from '../../support/trace.ts';
 import type { Context } from '../commands.ts';
 import { readConfiguration } from '../configuration.ts';
+import { clusterContext } from '../open-cluster.ts';
 import { settingValues } from '../setting-options.ts';
 import type { Style } from '../spec.ts';
 import { formatAccessNotes, formatEndpoints, formatTroubles } from '../status/text.ts';
@@ -28,6 +30,7 @@ export async function run(context: Context<'up'>): Promise<number> {
   const { pull = 'missing', keepFailed = false, wait = false } = options;
   const notesInstances = !process.stderr.isTTY;
   const { deployed, ...result } = await bringUp(context, { loaded, pull, keepFailed, wait, notesInstances });
+  await warnOfLostResolver(clusterContext(context), result.record.name);
   const { output } = context;
   // The complete status needs a request to every service, so it is only queried if it is printed.
   const document = output.json

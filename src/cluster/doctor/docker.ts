@@ -11,7 +11,7 @@ import {
 } from '../../components/image-sets.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { EngineFacts } from '../../runtime/docker/engine/client.ts';
-import { describeEndpoint, isLocal } from '../../runtime/docker/engine/endpoint.ts';
+import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
 import { type Engine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { statePaths } from '../../runtime/paths.ts';
@@ -175,9 +175,9 @@ export function memory({ MemTotal: total, NCPU: cpus }: EngineInfo): Finding | u
 }
 
 async function disk(engine: Engine, info: EngineInfo): Promise<Finding | undefined> {
-  if (info.DockerRootDir === undefined || !isLocal(engine.endpoint)) return undefined;
+  if (info.DockerRootDir === undefined || !(await engine.machine()).isThisMachine) return undefined;
   const volume = await statfs(info.DockerRootDir).catch(() => undefined);
-  // The volume is in a virtual machine, or this user has no access to it.
+  // This user has no access to it.
   if (!volume) return undefined;
   const free = volume.bavail * volume.bsize;
   const title = `${(free / gigabyte).toFixed(1)} GB free for images and containers (${info.DockerRootDir})`;

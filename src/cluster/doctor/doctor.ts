@@ -5,6 +5,7 @@ import { availableParallelism, freemem, loadavg, totalmem } from 'node:os';
 import { dirname } from 'node:path';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
 import { whyNotFree } from '../../runtime/places/free-port.ts';
 import { tellsOwners } from '../../runtime/process/access.ts';
 import { findPrograms } from '../../runtime/process/programs.ts';
@@ -12,11 +13,14 @@ import { describeContention } from '../../support/contention.ts';
 import { messageOf } from '../../support/errors.ts';
 import { openFileView } from '../../support/file-view.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../full-disk.ts';
+import { describeMissingUdp } from '../udp-check.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 
 export interface DoctorInput {
   /** The size of the cluster's trash; only asked for if the disk is full. */
   trashBytes?: () => Promise<number>;
+  /** The plan of the user's cluster, if it exists. */
+  plan?: ClusterPlan | undefined;
   /** The state folder. */
   root: string;
   env: Readonly<Record<string, string | undefined>>;
@@ -41,7 +45,7 @@ export async function runChecks(input: DoctorInput): Promise<Check[]> {
     loopback: checkLoopback,
     ...(input.config?.components['mesos-dns'].leftOut
       ? {}
-      : { 'dns-port': checkDnsPort, names: () => checkNames(input.env) }),
+      : { 'dns-port': () => checkDnsPort(input.plan), names: () => checkNames(input.env) }),
     zookeeper: () => checkZooKeeper(input.env),
   };
   const own = Object.entries(checks).map(([name, check]) => attempt(name, check));
@@ -153,14 +157,18 @@ async function checkLoopback(): Promise<Finding> {
   };
 }
 
-async function checkDnsPort(): Promise<Finding> {
+async function checkDnsPort(plan: ClusterPlan | undefined): Promise<Finding> {
+  const port = plan?.nodes[0]?.site.published.dns.port;
+  if (plan) {
+    const missingUdp = await describeMissingUdp(plan);
+    if (missingUdp) return { state: 'note', ...missingUdp };
+    if (port === 53) return { state: 'ok', title: `Mesos-DNS of '${plan.name}' has port 53` };
+  }
+  const hint = "This only affects tools that can't use another port.";
+  if (plan) return { state: 'note', title: `Mesos-DNS of '${plan.name}' has port ${port}, not 53`, hint };
   const failure = await whyNotFree('127.1.2.3', 53, 'tcp');
   if (!failure) return { state: 'ok', title: 'Mesos-DNS may listen on port 53' };
-  return {
-    state: 'note',
-    title: `Mesos-DNS will use a port other than 53 (${failure})`,
-    hint: "This only affects tools that can't use another port.",
-  };
+  return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
 }
 
 /** Whether the system allows the mounts by which all programs of a task find names; tried out with any file. */

@@ -174,7 +174,6 @@ function take(wait: Wait, check: Check, health: Health, askedMs: number): void {
   check.leads = health.ready && health.leader;
   if (!health.ready) check.reason = health.reason;
   else {
-    check.notReadyMs = health.unansweredMs ?? check.notReadyMs;
     // Servers with the same data have the same troubles, which are reported once.
     const news = isPending(check) ? (health.troubles ?? []).filter((trouble) => !reported.has(trouble)) : [];
     for (const trouble of news) options.progress.warn(`${check.id}: ${trouble}`);

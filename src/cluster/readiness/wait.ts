@@ -58,7 +58,9 @@ export async function startAndWait(
   // Watching a node that runs already costs Docker much, and only events of the awaited ones are used.
   const awaited = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
   runtime.watch({ ...plan, nodes: awaited }, readiness.event, stopWaiting.signal);
-  const starting = settleAll([start(runtime), Promise.resolve(runtime.openPorts?.(plan))]).then(() => {});
+  const timeoutMs = Math.min(options.serviceTimeoutSeconds, options.timeoutSeconds) * 1000;
+  const opening = runtime.openPorts?.(plan, { timeoutMs, signal: stopWaiting.signal });
+  const starting = settleAll([start(runtime), Promise.resolve(opening)]).then(() => {});
   readiness.starting(starting);
   try {
     // A failed start ends the wait, and a failed service ends it before everything was started.

@@ -13,7 +13,7 @@ import { accessNotesOf } from './access-notes.ts';
 import { clustersInDocker } from './clusters.ts';
 import { containerName, isHost } from './containers.ts';
 import { advanceClock, controlService } from './control.ts';
-import { openEngine } from './engine/engine.ts';
+import { busyEngineMs, openEngine } from './engine/engine.ts';
 import { engineError } from './engine/errors.ts';
 import { execInContainer } from './exec.ts';
 import { inspectFailures } from './failures.ts';
@@ -44,7 +44,7 @@ export interface DockerRuntimeOptions {
 /** Runs each node in a Docker engine: as a container, or as several that share a network. */
 export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
   const paths = options.paths ?? statePaths(options.env);
-  const engine = openEngine(options.env);
+  const engine = openEngine(options.env, busyEngineMs);
   const units = createUnits(engine, paths, options.progress);
   return {
     kind: 'docker',
@@ -59,10 +59,10 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
       const secrets = await readSecrets(paths.cluster(plan.name).secretsDir);
       await engine.with((docker) => putSecrets(docker, plan, secrets, removed));
     },
-    async openPorts(plan) {
+    async openPorts(plan, limits) {
       if (!plan.portForwarder) return;
       const spec = forwarderContainer(await contextOf(units, plan));
-      await engine.with((docker) => openPorts(docker, spec));
+      await engine.with((docker) => openPorts(docker, spec, limits));
     },
     inspectPorts: async (plan) =>
       plan.portForwarder ? engine.with((docker) => inspectPorts(docker, plan)) : undefined,

@@ -12,9 +12,11 @@ import { containersOf, forAll, isAlive, type OwnContainer, removeContainer } fro
 import { isLocal } from './engine/endpoint.ts';
 import type { Engine } from './engine/engine.ts';
 import { nameInUse } from './engine/errors.ts';
+import type { EngineMachine } from './engine/machine.ts';
 import { inImage } from './images/embedded-image.ts';
 import { ensureNamedNetworks } from './network/named-networks.ts';
 import { ensureNetwork, inspectNetwork, nodeAddress, removeNetwork, surroundings } from './network/network.ts';
+import { waitForReleasedPorts } from './network/released-ports.ts';
 import { upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
 import { formatSubnet, routeAround, type Subnet } from './network/subnets.ts';
@@ -46,10 +48,10 @@ export async function reserveInDocker(
   known: Site | undefined,
   options: DockerReserveOptions,
 ): Promise<Site> {
-  const { rootless, sharesNetwork } = await engine.machine();
+  const { rootless, sharesNetwork, isThisMachine } = await engine.machine();
   // An existing cluster doesn't change the method: it would find its ports taken by itself.
   const forwarded = known ? known.forwarded === true : sharesNetwork;
-  const publishAt = publishAddress(engine, request, rootless);
+  const publishAt = publishAddress(engine, request, { rootless, isThisMachine });
   const containers = await engine.with(async (docker) => {
     const [found, network] = await Promise.all([
       containersOf(docker, request.cluster),
@@ -75,23 +77,25 @@ export async function reserveInDocker(
   const making = engine.with((docker) =>
     makeParts(docker, request, known, { folder: options.paths.folder, local, forwarded }),
   );
-  const placing = reserveSite(
-    {
-      ...(forwarded ? request : withFewPorts(request)),
-      addresses: publishAt.addresses,
-      publish: publishAt.address,
-    },
-    known && asPublished(known),
-    {
-      paths: options.paths,
-      nodeBinary: inImage.node,
-      samplesDir: inImage.samples,
-      isRunning: async (node) => hasPorts || running.has(node),
-      privileged: !rootless,
-      claimsFolder: options.claimsFolder,
-      standard: options.standardPorts,
-    },
-  );
+  const reservePorts = () =>
+    reserveSite(
+      {
+        ...(forwarded ? request : withFewPorts(request)),
+        addresses: publishAt.addresses,
+        publish: publishAt.address,
+      },
+      known && asPublished(known),
+      {
+        paths: options.paths,
+        nodeBinary: inImage.node,
+        samplesDir: inImage.samples,
+        isRunning: async (node) => hasPorts || running.has(node),
+        privileged: !rootless,
+        claimsFolder: options.claimsFolder,
+        standard: options.standardPorts,
+      },
+    );
+  const placing = isThisMachine ? reservePorts() : waitForReleasedPorts(reservePorts);
   await settleAll<unknown>([placing, making]);
   const [places, { subnet, folders }] = [await placing, await making];
   const site = {
@@ -235,11 +239,13 @@ function moved(published: NodeSite['published'], host: string): NodeSite['publis
 function publishAddress(
   { endpoint }: Engine,
   request: SiteRequest,
-  rootless: boolean,
+  { rootless, isThisMachine }: Pick<EngineMachine, 'rootless' | 'isThisMachine'>,
 ): { addresses: SiteRequest['addresses']; address?: string; reach?: { host: string; publishedAt: string } } {
   if (isLocal(endpoint)) {
     if (request.publish !== undefined) return { addresses: request.addresses, address: request.publish };
-    return { addresses: process.platform === 'linux' && !rootless ? request.addresses : 'port-blocks' };
+    const hasAddresses =
+      process.platform === 'linux' && !rootless && (isThisMachine || request.addresses === 'per-node');
+    return { addresses: hasAddresses ? request.addresses : 'port-blocks' };
   }
   const host = endpoint.kind === 'tcp' ? endpoint.host : '';
   if (request.publish === undefined)

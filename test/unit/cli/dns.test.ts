@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { defaultType, describeReply } from '../../../src/cli/commands/dns.ts';
-import type { DnsReply } from '../../../src/clients/dns.ts';
+import type { DnsReply } from '../../../src/protocols/dns-query.ts';
 
 it.each([
   ['_web.shop.samples._tcp.marathon.mesos', 'SRV'],

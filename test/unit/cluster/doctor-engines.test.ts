@@ -1,9 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
-import { tmpdir } from 'node:os';
+import { hostname, release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readVmStat, runChecks } from '../../../src/cluster/doctor/doctor.ts';
+import { applyDefaults } from '../../../src/config/defaults.ts';
+import { makePlan } from '../../../src/plan/plan.ts';
+import { makeSite } from './fakes.ts';
 
 /** The output of `doctor` if there is something else than a working engine. */
 describe('doctor', () => {
@@ -62,6 +65,29 @@ describe('doctor', () => {
       for (const { title, hint = '' } of checks)
         expect(`${title} ${hint}`).not.toMatch(/is not a function|of (undefined|null)|NaN|\[object/);
     }
+  });
+
+  it.each([
+    ['this machine', hostname(), true],
+    ['a virtual machine', 'colima', false],
+  ])("reports free disk space only if it is Docker's: %s", async (_, Name, isReported) => {
+    const info = { Name, KernelVersion: release(), DockerRootDir: folder };
+    const checks = await checksOfEngine((request, response) => {
+      response.setHeader('content-type', 'application/json');
+      response.end(JSON.stringify({ '/version': version, '/info': info }[request.url ?? ''] ?? []));
+    });
+    expect(checks.some(({ name }) => name === 'docker-disk')).toBe(isReported);
+  });
+
+  it('reports the DNS port that an existing cluster has, whatever this user could open', async () => {
+    const config = applyDefaults({}, 'test');
+    const site = makeSite(config);
+    const dns = { host: '127.9.0.1', port: 53 };
+    const nodes = site.nodes.map((node) => ({ ...node, published: { ...node.published, dns } }));
+    const inDocker = { ...site, nodes, forwarded: true, subnet: '10.210.0.0/24' };
+    const plan = makePlan({ config, site: inDocker, runtime: 'docker', engine: 'embedded' });
+    const checks = await runChecks({ root: folder, env: { DOCKER_HOST: `unix://${folder}/none` }, plan });
+    expect(checks).toContainEqual({ name: 'dns-port', state: 'ok', title: "Mesos-DNS of 'test' has port 53" });
   });
 
   it("reports registries that the engine can't reach", async () => {

@@ -1,6 +1,6 @@
-import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { decode, encode } from 'dns-packet';
+import { type AddressInfo, createServer } from 'node:net';
+import { streamDecode, streamEncode } from 'dns-packet';
 import { afterEach, describe, expect, it } from 'vitest';
 import { probe } from '../../../src/cluster/readiness/probes.ts';
 import { applyDefaults } from '../../../src/config/defaults.ts';
@@ -17,47 +17,44 @@ afterEach(() => {
   for (const close of closing.splice(0)) close();
 });
 
-/** A DNS server that ignores the first questions, and answers later ones with the addresses. */
-async function dnsServer(silent: number, addresses: readonly string[] | 'NXDOMAIN') {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1');
-  closing.push(() => socket.close());
-  let heard = 0;
-  socket.on('message', (bytes, { port, address }) => {
-    if (++heard <= silent) return;
-    const { id, questions } = decode(bytes);
-    const name = questions?.[0]?.name ?? '';
-    const answers =
-      addresses === 'NXDOMAIN' ? [] : addresses.map((data) => ({ type: 'A' as const, name, ttl: 60, data }));
-    const flags = addresses === 'NXDOMAIN' ? 3 : 0;
-    socket.send(
-      encode({ type: 'response', ...(id === undefined ? {} : { id }), flags, questions, answers }),
-      port,
-      address,
-    );
-  });
-  await once(socket, 'listening');
+/** A DNS server that is only reachable over TCP. `closed` is how a forwarded port behaves before the server listens. */
+async function dnsServer(addresses: readonly string[] | 'silent' | 'closed') {
+  const server = createServer((socket) => {
+    closing.push(() => socket.destroy());
+    socket.on('error', () => {});
+    socket.on('data', (bytes: Buffer) => {
+      if (addresses === 'silent') return;
+      if (addresses === 'closed') return void socket.end();
+      const { id = 0, questions } = streamDecode(bytes);
+      const answers = addresses.map((data) => ({ type: 'A' as const, name: 'a.b', ttl: 60, data }));
+      const reply = streamEncode({ type: 'response', id, flags: answers.length > 0 ? 0 : 3, questions, answers });
+      socket.write(reply.subarray(0, 1), () => socket.write(reply.subarray(1)));
+    });
+  }).listen(0, '127.0.0.1');
+  closing.push(() => server.close());
+  await once(server, 'listening');
   const service = {
     ...planned,
-    probe: { host: '127.0.0.1', port: socket.address().port, name: 'a.b' },
+    probe: { host: '127.0.0.1', port: (server.address() as AddressInfo).port, name: 'a.b' },
   };
   return (timeoutMs: number) => probe(service, node!, { timeoutMs });
 }
 
 describe('asking Mesos-DNS whether it is ready', () => {
-  it('succeeds when it gets an address', async () => {
-    const ask = await dnsServer(0, ['10.0.0.1']);
+  it('succeeds when it gets an address over TCP', async () => {
+    const ask = await dnsServer(['10.0.0.1']);
     expect(await ask(5000)).toEqual({ ready: true, leader: false });
   });
 
-  it('repeats an unanswered question soon, and reports when it was last unanswered', async () => {
-    const ask = await dnsServer(2, ['10.0.0.1']);
-    expect(await ask(15_000)).toEqual({ ready: true, leader: false, unansweredMs: expect.any(Number) });
+  it('does not wait for the timeout when the connection is closed', async () => {
+    const ask = await dnsServer('closed');
+    expect(await ask(3_600_000)).toEqual({ ready: false, reason: 'it does not answer' });
   });
 
   it('distinguishes an unknown name from no answer', async () => {
-    const unknown = await dnsServer(0, 'NXDOMAIN');
+    const unknown = await dnsServer([]);
     expect(await unknown(5000)).toEqual({ ready: false, reason: 'it knows no a.b yet' });
-    const silent = await dnsServer(Number.POSITIVE_INFINITY, []);
+    const silent = await dnsServer('silent');
     expect(await silent(300)).toEqual({ ready: false, reason: 'it does not answer' });
   });
 });

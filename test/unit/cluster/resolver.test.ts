@@ -1,6 +1,18 @@
 import { execFileSync } from 'node:child_process';
-import { describe, expect, it } from 'vitest';
-import { installScript, type ResolverKind, removeScript, resolverKinds } from '../../../src/cluster/resolver.ts';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createClusterContext } from '../../../src/cluster/context.ts';
+import {
+  installScript,
+  type ResolverKind,
+  removeScript,
+  resolverKinds,
+  uninstallResolver,
+  warnOfLostResolver,
+} from '../../../src/cluster/resolver.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
 
 const setup = (kind: ResolverKind, servers = ['127.1.2.1:10053', '127.1.2.2:10053']) => ({
   kind,
@@ -57,4 +69,23 @@ describe("the script for a machine's resolver", () => {
     for (const script of [installScript(setup(kind)), removeScript(setup(kind))])
       execFileSync('sh', ['-n'], { input: script });
   });
+});
+
+it('warns of an installation that a reboot has undone, and forgets it without running anything as root', async () => {
+  const home = await mkdtemp(join(tmpdir(), 'resolver-'));
+  onTestFinished(() => rm(home, { recursive: true, force: true }));
+  const warn = vi.fn();
+  const options = { env: { XDG_STATE_HOME: home }, signal: new AbortController().signal };
+  const context = createClusterContext({ ...options, progress: { ...silentProgress, warn } });
+  const cluster = `rebooted-${process.pid}`;
+  const { folder } = context.records.paths.cluster(cluster);
+  await mkdir(folder, { recursive: true });
+  await writeFile(
+    join(folder, 'resolver.json'),
+    JSON.stringify({ kind: 'systemd-resolved', cluster, domain: 'mesos' }),
+  );
+  await warnOfLostResolver(context, cluster);
+  expect(await uninstallResolver(context, cluster)).toBe(true);
+  await warnOfLostResolver(context, cluster);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('`devcluster resolver install` again')]]);
 });

@@ -15,6 +15,8 @@ import type { EngineEndpoint } from '../../../src/runtime/docker/engine/endpoint
 import { openEngine } from '../../../src/runtime/docker/engine/engine.ts';
 import { surveyEngine } from '../../../src/runtime/docker/engine/survey.ts';
 import { createDockerRuntime } from '../../../src/runtime/docker/index.ts';
+import { silentProgress } from '../../../src/support/progress.ts';
+import { withResolvers } from '../../../src/support/settle.ts';
 import { skipped } from '../../support/skipped.ts';
 
 let folder: string;
@@ -127,6 +129,30 @@ describe('a Docker engine', () => {
       available: false,
       reason: expect.stringContaining('No Docker engine answers'),
     });
+  });
+
+  it('is waited for when it is slow, with a note', async () => {
+    const noted = withResolvers<string>();
+    await onSocket((request, response) => void noted.promise.then(() => engine(current)(request, response)));
+    const progress = { ...silentProgress, note: noted.resolve };
+    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress });
+    expect(survey).toMatchObject({ available: true });
+    expect(await noted.promise).toBe('Docker is slow to answer; waiting up to 15 s');
+  });
+
+  it('is given up with a warning when it never answers', async () => {
+    await onSocket(() => {});
+    const progress = { ...silentProgress, warn: vi.fn() };
+    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress, timeoutMs: 100 });
+    expect(survey).toMatchObject({ available: false, reason: expect.stringContaining('does not answer within 0.1 s') });
+    expect(progress.warn).toHaveBeenCalledOnce();
+  });
+
+  it('is not waited for after Ctrl-C', async () => {
+    const interrupt = new AbortController();
+    await onSocket(() => interrupt.abort(new Error('interrupted')));
+    const options = { signal: interrupt.signal, timeoutMs: 3_600_000 };
+    await expect(surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, options)).rejects.toThrow('interrupted');
   });
 
   it.each([

@@ -43,6 +43,7 @@ describe("an engine's own socket", () => {
     expect(machineOf(at('/run/user/7/docker.sock'), recorded(name), here)).toEqual({
       socketPath: '/run/user/7/docker.sock',
       rootless,
+      isThisMachine: true,
       sharesNetwork: !rootless,
     });
   });

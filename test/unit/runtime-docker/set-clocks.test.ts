@@ -153,7 +153,18 @@ describe('reading a log while clocks are being set', () => {
     const engine = createEngine();
     engine.container.log = [line(2, '2001-01-01T09:00:00Z', '{"services":[],"tasks":[]}')];
     const spec = { name: 'f', files: [], hash: 'h', options: { Labels: { 'devcluster.cluster': 'demo' } } };
-    await expect(openPorts(engine.docker, spec as unknown as ContainerSpec)).rejects.toThrow("can't be opened: new");
+    const opening = openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: 20_000 });
+    await expect(opening).rejects.toThrow("can't be opened: new");
+  });
+
+  it("waits for the forwarder as long as configured, and then shows its log instead of its container's name", async () => {
+    const engine = createEngine();
+    Object.assign(engine.container, { state: 'running', log: [line(2, '2001-01-01T09:00:00Z', 'no memory')] });
+    const spec = { name: 'f', files: [], hash: 'h', options: { Labels: { 'devcluster.cluster': 'demo' } } };
+    await expect(openPorts(engine.docker, spec as unknown as ContainerSpec, { timeoutMs: 50 })).rejects.toMatchObject({
+      message: expect.stringMatching(/within 0\.05 s\n.*\n {2}no memory$/),
+      hint: expect.stringContaining('timeouts.service'),
+    });
   });
 });
 

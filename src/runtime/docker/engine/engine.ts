@@ -23,7 +23,12 @@ export interface Engine {
    * answering.
    */
   with<T>(work: (docker: Docker) => Promise<T>): Promise<T>;
+  /** Aborts all pending requests. */
+  close(): void;
 }
+
+/** How long a busy engine may take for a request that it usually answers at once. */
+export const busyEngineMs = 15_000;
 
 /** After an error, how long to wait for a sign that the engine is still there. */
 const lastQuestionMs = 1_000;
@@ -86,6 +91,7 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
         throw await meaningOf(error);
       }
     },
+    close: () => connections.destroy(),
   };
   return engine;
 }

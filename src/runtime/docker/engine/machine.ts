@@ -9,6 +9,8 @@ export interface EngineMachine {
   socketPath: string;
   /** A rootless engine can only publish ports that its user may open. */
   rootless: boolean;
+  /** Whether the engine runs on this machine itself, and not in a virtual machine, a container or elsewhere. */
+  isThisMachine: boolean;
   /** Whether containers can use this machine's own network, and see there who makes a connection. */
   sharesNetwork: boolean;
 }
@@ -41,6 +43,7 @@ export function machineOf(
   return {
     socketPath: socketPath === resolved(engineSocket) ? engineSocket : socketPath,
     rootless,
+    isThisMachine: isLocal(endpoint) && same,
     // With user namespaces, no container can be root in the network of the engine's machine.
     sharesNetwork: isLocal(endpoint) && same && !rootless && !has('userns'),
   };

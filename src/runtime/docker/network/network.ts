@@ -5,7 +5,8 @@ import { labels, networkName } from '../../../components/docker-names.ts';
 import { DevclusterError, valueOr } from '../../../support/errors.ts';
 import { retry } from '../../../support/retry.ts';
 import { settleAll } from '../../../support/settle.ts';
-import { engineMessage, statusOf, unlessStatus } from '../engine/errors.ts';
+import { busyEngineMs } from '../engine/engine.ts';
+import { engineMessage, unlessStatus } from '../engine/errors.ts';
 import { upstreamResolvers } from './resolvers.ts';
 import {
   addressOf,
@@ -124,21 +125,23 @@ export function inspectNetwork(docker: Docker, name: string): Promise<NetworkIns
  */
 export async function removeNetwork(docker: Docker, id: string): Promise<void> {
   const network = docker.getNetwork(id);
-  const isUsed = (error: unknown) => statusOf(error) === 403 && /active endpoints/i.test(engineMessage(error));
+  // Docker has no code for this error, and its status doesn't tell it from others.
+  const isUsed = (error: unknown) => /active endpoints/i.test(engineMessage(error));
   const remove = async () => {
     try {
       await unlessStatus(network.remove(), 404);
     } catch (error) {
       if (!isUsed(error)) throw error;
-      const { Containers = {} } = (await network.inspect()) as NetworkInspectInfo;
+      const endpoints = Object.values((await inspectNetwork(docker, id))?.Containers ?? {});
+      // An endpoint that has outlived its container can only be disconnected by its name.
       await settleAll(
-        Object.keys(Containers).map((Container) => network.disconnect({ Container, Force: true }).catch(() => {})),
+        endpoints.map(({ Name }) => network.disconnect({ Container: Name, Force: true }).catch(() => {})),
       );
       throw error;
     }
   };
   // A container that is being removed stays connected a little longer.
-  await retry(remove, { delayMs: 20, timeoutMs: 5_000, retryable: isUsed });
+  await retry(remove, { delayMs: 20, timeoutMs: busyEngineMs, retryable: isUsed });
 }
 
 /** @returns why the engine refuses the subnet; undefined when the network was created */

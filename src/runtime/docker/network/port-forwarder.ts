@@ -79,14 +79,16 @@ function hasRealAgent({ units }: NodePlan): boolean {
   return services.some(({ component, engine }) => component === 'mesos-agent' && engine === 'mesos');
 }
 
-/** How long it may take from its start until it has tried to open all ports. */
-const openMs = 20_000;
-
 /**
  * Starts the forwarder unless it is running; if the nodes have changed, it is replaced.
- * @throws DevclusterError conflict: another program has one of the ports
+ * @param limits for the time from its start until it has tried to open all ports
+ * @throws DevclusterError timeout; conflict: another program has one of the ports
  */
-export async function openPorts(docker: Docker, spec: ContainerSpec): Promise<void> {
+export async function openPorts(
+  docker: Docker,
+  spec: ContainerSpec,
+  limits: { timeoutMs: number; signal?: AbortSignal },
+): Promise<void> {
   const there = await inspectContainer(docker, spec.name);
   const isOwn = there?.cluster === spec.options.Labels?.[labels.cluster];
   const outdated = there && isOwn && there.hash !== spec.hash;
@@ -94,15 +96,15 @@ export async function openPorts(docker: Docker, spec: ContainerSpec): Promise<vo
   // A running forwarder has reported its ports before; the report of an earlier run doesn't count.
   const before = !there || outdated || there.state === 'running' ? undefined : await readForwarder(docker, spec.name);
   await startContainer(docker, spec, new Set());
+  const notReady = new Error('the port forwarder has not reported yet');
   const tried = async () => {
     const latest = await readForwarder(docker, spec.name);
-    if (!latest || latest.stamp === before?.stamp)
-      throw new DevclusterError('timeout', 'NOT_READY', `The port forwarder ${spec.name} has not opened its ports`, {
-        hint: `Its log may say why: docker logs ${spec.name}`,
-      });
+    if (!latest || latest.stamp === before?.stamp) throw notReady;
     return latest.status;
   };
-  const { services } = await retry(tried, { maxDelayMs: 50, timeoutMs: openMs });
+  const { services } = await retry(tried, { maxDelayMs: 50, ...limits }).catch(async (error: unknown) => {
+    throw error === notReady ? await describeTimeout(docker, spec.name, limits.timeoutMs) : error;
+  });
   if (services.length > 0)
     throw new DevclusterError(
       'conflict',
@@ -112,6 +114,17 @@ export async function openPorts(docker: Docker, spec: ContainerSpec): Promise<vo
         hint: "Stop the processes that use them, then run `devcluster up`. Or `devcluster down --keep-data` and `devcluster up` get other ports, and keep the cluster's data.",
       },
     );
+}
+
+/** The error includes the end of the forwarder's log, since a failed `up` removes the container. */
+async function describeTimeout(docker: Docker, name: string, timeoutMs: number): Promise<DevclusterError> {
+  const output = await docker.getContainer(name).logs({ stdout: true, stderr: true, timestamps: true, tail: 15 });
+  const log = createLineReader()(output).map(({ text }) => `  ${text}`);
+  const lines = [`The port forwarder did not open its ports within ${timeoutMs / 1000} s`];
+  if (log.length > 0) lines.push('Its last log lines:', ...log);
+  return new DevclusterError('timeout', 'NOT_READY', lines.join('\n'), {
+    hint: 'Give it longer with timeouts.service and timeouts.up in devcluster.yml, or look closer with `devcluster up --keep-failed`.',
+  });
 }
 
 /** Stops the forwarder when no node is running; `openPorts` starts it again. */

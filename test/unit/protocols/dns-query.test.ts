@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import dnsPacket from 'dns-packet';
 import { expect, it, onTestFinished } from 'vitest';
-import { askDns } from '../../../src/clients/dns.ts';
+import { queryDns } from '../../../src/protocols/dns-query.ts';
 
 it('ignores a malformed reply', async () => {
   const server = createSocket('udp4').bind(0, '127.0.0.1');
@@ -12,6 +12,7 @@ it('ignores a malformed reply', async () => {
     server.send('?', port, address);
     server.send(dnsPacket.encode({ type: 'response', id: message.readUInt16BE(0) }), port, address);
   });
-  const reply = await askDns({ host: '127.0.0.1', port: server.address().port }, 'a.test', 'A', 30_000);
+  const address = { host: '127.0.0.1', port: server.address().port };
+  const reply = await queryDns(address, { name: 'a.test', type: 'A' }, { transport: 'udp', timeoutMs: 30_000 });
   expect(reply.rcode).toBe('NOERROR');
 });
