@@ -38,6 +38,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   let answers: Record<string, Answer>[];
   let ownPorts: Record<string, Answer>[];
   const rows = ['command', 'host', 'bridge', 'user', 'named', 'mesos', 'pod'];
+  const withOwnAddress = rows.slice(2);
   /** The ports of a pod are its executor's, of whom Mesos-DNS knows nothing. */
   const withAgentService = rows.filter((row) => row !== 'pod');
   /** By Mesos-DNS: the address of the task's agent, and the task's own. */
@@ -52,7 +53,13 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   const common = (id: string, node: string) => ({ id, cpus: 0.1, mem: 64, constraints: onNode(node) });
   const health = { protocol: 'MESOS_HTTP', path: '/', portIndex: 0, delaySeconds: 0, intervalSeconds: 1 };
   const docker = (name: string) => ({ type: 'DOCKER', docker: { image: name } });
-  const mapped = { portMappings: [{ containerPort: 8080, hostPort: 0, name: 'http' }] };
+  const httpPort = (row: string) => ({
+    containerPort: 8080,
+    hostPort: 0,
+    name: 'http',
+    labels: { VIP_0: `/${row}:8080` },
+  });
+  const mapped = (row: string) => ({ portMappings: [httpPort(row)] });
   const definitions = () => ({
     id: '/reach',
     apps: [
@@ -74,14 +81,14 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       {
         ...common('bridge', 'node-1'),
         cmd: httpServer(8080, 'bridge'),
-        container: { ...docker(tinyImage), ...mapped },
+        container: { ...docker(tinyImage), ...mapped('bridge') },
         networks: [{ mode: 'container/bridge' }],
         healthChecks: [health],
       },
       {
         ...common('user', 'node-1'),
         cmd: httpServer(8080, 'user'),
-        container: { ...docker(tinyImage), ...mapped },
+        container: { ...docker(tinyImage), ...mapped('user') },
         // Without a name: the cluster's own.
         networks: [{ mode: 'container' }],
         healthChecks: [health],
@@ -89,7 +96,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       {
         ...common('named', 'node-1'),
         cmd: httpServer(8080, 'named'),
-        container: { ...docker(tinyImage), ...mapped },
+        container: { ...docker(tinyImage), ...mapped('named') },
         networks: [{ mode: 'container', name: namedNetworks()[0] }],
         // Marathon sends this check to the task's own address.
         healthChecks: [health, { protocol: 'HTTP', path: '/', port: 8080, intervalSeconds: 2, timeoutSeconds: 1 }],
@@ -114,14 +121,15 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       {
         ...common('mesos', 'node-1'),
         cmd: httpServer(8080, 'mesos'),
-        container: { type: 'MESOS', docker: { image: tinyImage }, ...mapped },
+        container: { type: 'MESOS', docker: { image: tinyImage }, ...mapped('mesos') },
         networks: [{ mode: 'container/bridge' }],
         healthChecks: [health],
       },
       {
         ...common('client', 'node-2'),
         cmd: 'exec sleep 1000',
-        container: docker(image),
+        // A search domain must not replace the cluster's nameservers.
+        container: { type: 'DOCKER', docker: { image, parameters: [{ key: 'dns-search', value: 'marathon.mesos' }] } },
         networks: [{ mode: 'container/bridge' }],
       },
     ],
@@ -134,7 +142,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
         containers: [
           {
             ...podContainer('web', httpServer(8080, 'pod')),
-            endpoints: [{ name: 'http', containerPort: 8080, hostPort: 0 }],
+            endpoints: [httpPort('pod')],
             healthCheck: {
               http: { endpoint: 'http', path: '/' },
               delaySeconds: 0,
@@ -158,7 +166,8 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   beforeAll(async () => {
     place = await createDockerWorkplace({ DEVCLUSTER_RUNTIME: 'process' });
     await makeTinyImage(testEngine);
-    const network = { fixedPorts, dockerNetworks: namedNetworks() };
+    const aliases = Object.fromEntries(rows.map((row) => [`the-${row}`, `/reach/${row}`]));
+    const network = { fixedPorts, dockerNetworks: namedNetworks(), aliases };
     const config = { platform: 'dcos', ports: { console: await freePort() }, network };
     await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify(config));
     await place.json('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples');
@@ -170,8 +179,12 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     await place.json('deploy', file);
     for (const app of await place.query<App[]>('apps')) apps.set(app.id.replace('/reach/', ''), app);
     const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
-    const services = [...withAgentService.map(agentService), ...rows.map(ownService)];
-    const hosts = rows.map((row) => `${taskOf(row).host}:${taskOf(row).port}`);
+    const services = [
+      ...withAgentService.map(agentService),
+      ...rows.map(ownService),
+      ...rows.map((row) => `the-${row}`),
+    ];
+    const hosts = rows.flatMap((row) => [`${taskOf(row).host}:${taskOf(row).port}`, ...extraAddresses(row)]);
     const found = async (from: string) => {
       const all = await askFrom(from, services, hosts);
       // Mesos-DNS looks at the master every second.
@@ -198,6 +211,17 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     if (!task) throw new Error(`${name} has no task`);
     return { id: task.id, host: agent, port: task.ports[0] ?? 0 };
   };
+  /** A task's addresses by its short alias and by DC/OS' names. */
+  const extraAddresses = (row: string) => {
+    const { port: hostPort } = taskOf(row);
+    const port = withOwnAddress.includes(row) ? 8080 : hostPort;
+    return [
+      `the-${row}:${port}`,
+      `${row}-reach.marathon.containerip.dcos.thisdcos.directory:${port}`,
+      `${row}-reach.marathon.autoip.dcos.thisdcos.directory:${hostPort}`,
+      ...(withOwnAddress.includes(row) ? [`${row}.marathon.l4lb.thisdcos.directory:8080`] : []),
+    ];
+  };
   const askFrom = async (container: string, services: string[], hosts: string[]) => {
     const question = `QUESTION=${JSON.stringify({ services, hosts })}`;
     return JSON.parse(await testEngine.exec(container, ['env', question, 'node', '-e', askNames])) as Record<
@@ -220,6 +244,16 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       },
     );
 
+    test("is reached by an alias and by DC/OS' names", () => {
+      const expected = Object.fromEntries(extraAddresses(row).map((address) => [address, { answer: row }]));
+      for (const answer of answers) expect(answer).toMatchObject(expected);
+    });
+
+    test("is reached by its alias's SRV record", () => {
+      const { host: address, port } = taskOf(row);
+      for (const answer of answers) expect(answer[`the-${row}`]).toEqual({ address, port, answer: row });
+    });
+
     test('is reached from the laptop by 127.0.0.1 and its host port', async () => {
       const reply = await httpCall(`http://127.0.0.1:${taskOf(row).port}/`, { timeoutMs: 10_000 });
       expect(reply.body.toString()).toBe(row);
@@ -228,7 +262,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
 
   test("the task's own name leads to its own address, where the host port is right on a host network only", () => {
     for (const row of ['command', 'host']) expect(answers[0]?.[ownService(row)]).toMatchObject({ answer: row });
-    for (const row of ['bridge', 'user', 'named', 'mesos', 'pod']) {
+    for (const row of withOwnAddress) {
       const { address } = answers[0]?.[ownService(row)] ?? {};
       expect(answers[0]?.[ownService(row)]).toEqual({ address, port: taskOf(row).port, answer: 'ECONNREFUSED' });
       for (const answer of ownPorts) expect(answer[`${address}:8080`]).toEqual({ answer: row });
