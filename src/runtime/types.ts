@@ -161,6 +161,8 @@ export interface Runtime {
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;
   /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */
   seesFolder?(plan: ClusterPlan, folder: string): Promise<boolean>;
+  /** Whether tasks can join a network of this name; only for runtimes that have networks. */
+  hasNetwork?(name: string): Promise<boolean>;
   /** An image with Node.js and the sample apps' files, if nodes are containers. */
   samplesImage?(): Promise<string>;
   /**

@@ -22,6 +22,7 @@ import { inspectContainer } from './inspected.ts';
 import { killNode, partitionNode, pauseNode, resumeNode, stopNode, stopUnit } from './lifecycle.ts';
 import { readLogs } from './logs.ts';
 import { missingParts } from './missing.ts';
+import { findNetworks } from './network/named-networks.ts';
 import { closeIdlePorts, forwarderContainer, inspectPorts, openPorts } from './network/port-forwarder.ts';
 import { seesFolder } from './own-folder.ts';
 import { removeFromDocker } from './remove.ts';
@@ -53,6 +54,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
     reserve: (request, known) => reserve(units, options, request, known),
     missingParts: (plan) => engine.with((docker) => missingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => seesFolder(docker, plan, folder)),
+    hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
     samplesImage: () => embeddedImage(units),
     ensureImages: (request) => pullImages(units, options.env, request),
     async refreshSecrets(plan, removed) {

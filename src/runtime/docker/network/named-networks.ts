@@ -70,7 +70,7 @@ async function createNetwork(docker: Docker, name: string): Promise<void> {
 }
 
 /** The networks with exactly this name, oldest first. The engine's own lookup would also match parts of names and ids. */
-async function findNetworks(docker: Docker, name: string): Promise<Docker.NetworkInspectInfo[]> {
+export async function findNetworks(docker: Docker, name: string): Promise<Docker.NetworkInspectInfo[]> {
   const found = (await docker.listNetworks()).filter(({ Name }) => Name === name);
   return found.sort((a, b) => Date.parse(a.Created) - Date.parse(b.Created) || a.Id.localeCompare(b.Id));
 }
