@@ -75,6 +75,7 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
       ...(living ?? (await startRecord(context, config, before))),
       config,
       configFolder: options.loaded.file === undefined ? undefined : dirname(options.loaded.file),
+      configFile: options.loaded.file,
       overrides: { ...before?.overrides, ...options.loaded.overrides },
       ...(options.owner ? { owner: options.owner } : {}),
     };
