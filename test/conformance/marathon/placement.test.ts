@@ -48,6 +48,7 @@ describe('constraints on attributes', () => {
     [['rack', 'CLUSTER', 'r1'], true],
     [['rack', 'CLUSTER', 'r2'], false],
     [['rack', 'UNLIKE', 'r.'], false],
+    [['rack', 'LIKE', '(?i)R\\p{Alnum}++'], true],
     [['level', 'IS', '2.500'], true],
     [['level', 'IS', '3'], false],
     [['steps', 'LIKE', '\\[1-3,7-9\\]'], true],

@@ -1,3 +1,4 @@
+import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
 import type { Constraint } from '../../../protocols/marathon/types.ts';
 import type { Attribute, Offer } from '../../../protocols/mesos/types.ts';
 import type { Instance, Placement } from './instance.ts';
@@ -58,14 +59,6 @@ export function placementOf(offer: Offer): Placement {
   };
 }
 
-function fullMatch(pattern: string, text: string): boolean {
-  try {
-    return new RegExp(`^(?:${pattern})$`).test(text);
-  } catch {
-    return false;
-  }
-}
-
 function countBy(values: readonly (string | undefined)[]): Map<string | undefined, number> {
   const counts = new Map<string | undefined, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
@@ -113,9 +106,9 @@ export function meetsConstraint(
     case 'MAX_PER':
       return values().filter((each) => each === offered).length < Number(value);
     case 'LIKE':
-      return value !== '' && fullMatch(value, offered);
+      return value !== '' && matchesPattern(value, offered);
     case 'UNLIKE':
-      return value !== '' && !fullMatch(value, offered);
+      return value !== '' && !matchesPattern(value, offered);
     case 'IS':
       return offered === (/^\d+(\.\d+)?$/.test(value) ? formatScalar(Number(value)) : value);
     default:

@@ -1,4 +1,5 @@
 import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
+import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
 import type { Constraint, LocalVolumeId } from '../../../protocols/marathon/types.ts';
 import type { DiskInfo, Labels, Offer, OfferOperation, Resource } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
@@ -53,7 +54,7 @@ export interface VolumeToMake {
 
 function pathMatches(path: string, constraints: readonly Constraint[]): boolean {
   return constraints.every(([, operator, value = '']) => {
-    const matches = new RegExp(`^(?:${value})$`).test(path);
+    const matches = matchesPattern(value, path);
     return operator.toUpperCase() === 'UNLIKE' ? !matches : matches;
   });
 }

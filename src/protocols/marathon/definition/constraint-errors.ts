@@ -1,6 +1,11 @@
-import { valueOr } from '../../../support/errors.ts';
+import { findPatternProblem } from '../patterns/match.ts';
 
-export const isRegExp = (text: string) => valueOr(() => new RegExp(text), undefined) !== undefined;
+/** The errors of a regular expression. @param invalid upstream's message for one that Java rejects */
+export function patternErrors(pattern: string, invalid: string): string[] {
+  const problem = findPatternProblem(pattern);
+  if (!problem || problem.isAccepted) return [];
+  return [problem.code === 'invalid' ? invalid : problem.reason];
+}
 
 const wholeNumber = /^[+-]?\d{1,10}$/;
 
@@ -24,7 +29,7 @@ export function constraintErrors(constraint: readonly string[]): string[] {
     case 'LIKE':
     case 'UNLIKE':
       if (value === undefined) return ['LIKE and UNLIKE require a non-empty, regular expression value'];
-      return isRegExp(value) ? [] : ['is not a valid regular expression'];
+      return patternErrors(value, 'is not a valid regular expression');
     case 'IS':
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? '')
         ? []

@@ -1,0 +1,53 @@
+import { valueOr } from '../../../support/errors.ts';
+import { PatternError } from './reader.ts';
+import { translatePattern } from './translate.ts';
+
+/** Why the pattern of a LIKE or UNLIKE constraint doesn't work here as it does in upstream Marathon. */
+export interface PatternProblem {
+  /** `invalid`: Java rejects it. `untranslatable`: Java may accept it, but it has no translation. */
+  code: PatternError['code'];
+  /** Whether it is valid in JavaScript. Release 0.2 read all patterns that way, so such a one keeps that meaning. */
+  isAccepted: boolean;
+  /** Completes a sentence about the pattern: "has the escape \y, which Java rejects". */
+  reason: string;
+}
+
+/** Far longer than a list of host names. Translating a much longer pattern would stall Marathon. */
+const maxLength = 20_000;
+
+function compilePattern(pattern: string): { regExp: RegExp | undefined; problem?: PatternProblem } {
+  try {
+    if (pattern.length > maxLength) throw new PatternError('untranslatable', `more than ${maxLength} characters`);
+    const regExp = new RegExp(`^(?:${translatePattern(pattern)})$`, 'v');
+    // The engine compiles at the first use, and only then reports that a pattern is too large for it.
+    regExp.test('');
+    return { regExp };
+  } catch (error) {
+    const { code, message } =
+      error instanceof PatternError ? error : new PatternError('untranslatable', 'a size or a form');
+    const regExp = valueOr(() => new RegExp(`^(?:${new RegExp(pattern).source})$`), undefined);
+    const verdict = code === 'invalid' ? 'Java rejects' : "devcluster can't translate from Java";
+    return { regExp, problem: { code, isAccepted: regExp !== undefined, reason: `has ${message}, which ${verdict}` } };
+  }
+}
+
+/** Marathon matches the same few patterns with each offer. */
+const compiled = new Map<string, ReturnType<typeof compilePattern>>();
+const maxCompiled = 200;
+
+function getCompiled(pattern: string): ReturnType<typeof compilePattern> {
+  const result = compiled.get(pattern) ?? compilePattern(pattern);
+  if (compiled.size >= maxCompiled) compiled.clear();
+  compiled.set(pattern, result);
+  return result;
+}
+
+/** @returns undefined if the pattern means the same here as in Java */
+export function findPatternProblem(pattern: string): PatternProblem | undefined {
+  return getCompiled(pattern).problem;
+}
+
+/** Whether the pattern matches the whole value, like Java's `String.matches`. One that isn't accepted never does. */
+export function matchesPattern(pattern: string, value: string): boolean {
+  return valueOr(() => getCompiled(pattern).regExp?.test(value) === true, false);
+}
