@@ -38,7 +38,7 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     const app = { id: '/idle', cmd: 'sleep 3600', cpus: 0.01, mem: 16 };
     writeFileSync(join(place.folder, 'idle.json'), JSON.stringify(app));
     const config = join(place.folder, 'devcluster.yml');
-    writeFileSync(config, 'samples: false\napps: [idle.json]\n');
+    writeFileSync(config, 'samples: false\napps: [idle.json]\nnetwork: { aliases: { db: /idle, gone.test: /gone } }\n');
     await place.json('up', '--config', config);
     withoutFile = await inTask('getent hosts leader.mesos');
   });
@@ -52,11 +52,19 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     expect(withoutFile).toMatch(leader);
   });
 
+  it('lets tasks resolve aliases, and says why one has no address', async () => {
+    await expect.poll(() => inTask('getent hosts db')).toMatch(/^127\.\S+\s.*\bdb\b/);
+    const { stdout, stderr } = await place.run('dns', 'gone.test');
+    expect(stdout).toContain('NXDOMAIN');
+    expect(stderr).toContain('gone.test is an alias of /gone, which has no running task');
+  });
+
   it('answers SERVFAIL if no nameserver has a route, and else uses the one that has', async () => {
     network.setNameservers('2001:db8::53', '198.51.100.53');
     const { stdout, stderr } = await place.run('dns', 'example.test');
     expect(stdout).toContain('SERVFAIL');
     expect(stderr).toContain('no usable answer from the nameservers in /etc/resolv.conf');
+    expect((await place.run('dns', 'zk-1.zk')).stderr).toContain("DC/OS' names need `platform: dcos`");
     network.setNameservers('2001:db8::53', '127.0.0.2');
     expect(await lookUp()).toContain('192.0.2.2');
   });
