@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
+import { skippedWithout } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 import { call, callJson } from './in-process.ts';
 
@@ -263,5 +265,51 @@ describe('what cannot run', () => {
     ])
       expect((await call(place, ...args)).code, args.join(' ')).toBe(5);
     expect((await place.run('logs', 'app:/none')).code).toBe(5);
+  });
+});
+
+describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from its folder', () => {
+  const taskOf = async (id: string) => (await app(id))?.tasks[0]?.id;
+
+  async function writeApp(name: string): Promise<string> {
+    await mkdir(join(place.folder, name));
+    const file = join(name, 'marathon.json');
+    await definition(file, { id: `/${name}`, cmd: 'cd {{folder}} && exec sleep 1000', cpus: 0.01, mem: 16 });
+    return file;
+  }
+
+  it("is restarted with git's message if git rejects the checkout's owner", async () => {
+    const file = await writeApp('owned');
+    const git = (...args: string[]) =>
+      execFileSync('git', [
+        '-C',
+        join(place.folder, 'owned'),
+        '-c',
+        'user.name=t',
+        '-c',
+        'user.email=t@localhost',
+        ...args,
+      ]);
+    git('init', '-q');
+    git('add', '.');
+    git('commit', '-qm', 'one');
+    // With this variable of git's own tests, no second user is needed.
+    const env = { GIT_TEST_ASSUME_DIFFERENT_OWNER: '1', GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
+    const deploy = () => place.start(['deploy', file, '-q'], env).ended;
+    await deploy();
+    const before = await taskOf('/owned');
+    expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringContaining('safe.directory') });
+    expect(await taskOf('/owned')).not.toBe(before);
+    await callJson(place, 'remove', '/owned', '--yes');
+  });
+
+  it('stays outside git, with a warning that -q does not hide', async () => {
+    const file = await writeApp('unversioned');
+    await callJson(place, 'deploy', file);
+    const before = await taskOf('/unversioned');
+    const { stderr } = await call(place, 'deploy', file, '-q');
+    expect(stderr).toMatch(/^warning: If you changed files.*restart-app \/unversioned/);
+    expect(await taskOf('/unversioned')).toBe(before);
+    await callJson(place, 'remove', '/unversioned', '--yes');
   });
 });

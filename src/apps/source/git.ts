@@ -1,4 +1,5 @@
-import { basename, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { DevclusterError } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/program-path.ts';
 import type { GitFacts } from './git-facts.ts';
@@ -40,6 +41,19 @@ export async function gitFacts(folder: string, warn = (_text: string) => {}): Pr
     name: basename(root),
     path: prefix.replace(/\/$/, ''),
   };
+}
+
+/**
+ * Whether an error of {@link gitFacts} only means that the folder has no repository or no commit. A checkout stays
+ * versioned if git isn't installed, or if it is a worktree whose repository wasn't mounted with it.
+ */
+export function isUnversioned(error: unknown, folder: string): boolean {
+  const code = error instanceof DevclusterError ? error.code : undefined;
+  return code === 'NO_COMMIT' || ((code === 'NOT_A_REPOSITORY' || code === 'NO_GIT') && !isInCheckout(folder));
+}
+
+function isInCheckout(folder: string): boolean {
+  return existsSync(join(folder, '.git')) || (dirname(folder) !== folder && isInCheckout(dirname(folder)));
 }
 
 /** Whether a folder is in a repository that has this commit. */

@@ -5,9 +5,9 @@ import { invisibleCharacters } from '../../apps/definitions/invisible-characters
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
 import { refusePartsOfGroups } from '../../apps/definitions/together.ts';
 import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
-import { gitFacts } from '../../apps/source/git.ts';
+import { gitFacts, isUnversioned } from '../../apps/source/git.ts';
 import { buildImage, contentOfImage, findDockerfile, imageName } from '../../apps/source/image.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { type LocalPatches, patchFiles } from './local-patches.ts';
@@ -51,6 +51,8 @@ export interface BuiltImage {
 export interface LoadedDefinitions {
   definitions: RenderedDefinitions[];
   images: BuiltImage[];
+  /** The folders in which git has failed, so that any of their files may have changed. */
+  unreadFolders: ReadonlySet<string>;
   /** Fills them in again with other values; nothing is read or built twice. */
   fillIn(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
 }
@@ -70,13 +72,24 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   const images: BuiltImage[] = [];
   const facts = remember((folder) => gitFacts(folder, (text) => context.progress.warn(text)));
   const git = (folder: string) => facts(resolve(context.cwd, folder));
+  const unreadFolders = new Set<string>();
+  const source = remember((folder) =>
+    git(folder).catch((error: unknown) => {
+      if (isUnversioned(error, folder)) return undefined;
+      unreadFolders.add(folder);
+      context.progress.warn(
+        `${messageOf(error)}\nFiles can't be compared, so apps that run from ${folder} count as changed.`,
+      );
+      return undefined;
+    }),
+  );
   const sources = {
     lazy: {
       git: (file: string) => git(dirname(file)),
       image: async (file: string) =>
         typeof image === 'function' ? image(file) : imageFor(context, resolve(context.cwd, file), image, git, images),
     },
-    source: async (folder: string) => (label ? git(folder).catch(() => undefined) : undefined),
+    source: async (folder: string) => (label ? source(folder) : undefined),
     now: new Date(),
     plainSecret,
   };
@@ -91,7 +104,7 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   if (!lenient) refusePartsOfGroups(definitions);
   const oddities = definitions.flatMap((each) => [...unknownFields(each), ...invisibleCharacters(each)]);
   for (const sentence of [...definedAgain(definitions), ...oddities]) context.progress.warn(sentence);
-  return { definitions, images, fillIn };
+  return { definitions, images, unreadFolders, fillIn };
 }
 
 /** Names the image of a definition's file; unless it is among `known`, builds it and adds it there. */

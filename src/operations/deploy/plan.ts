@@ -46,7 +46,7 @@ export async function planDeployment(
   { paths, image, plainSecretsOf, saved = [], force = false }: PlanOptions,
 ): Promise<PlannedDeployment> {
   const plain = plainSecretsOf === undefined ? undefined : plainSecrets(context, plainSecretsOf);
-  const { definitions, images } = await loadDefinitions(context, {
+  const { definitions, images, unreadFolders } = await loadDefinitions(context, {
     paths,
     cluster: valuesAt(destination),
     local: await destination.readPatches?.(),
@@ -66,7 +66,7 @@ export async function planDeployment(
   const planned = await Promise.all(
     definitions.map((each) => {
       const { sources = '' } = each;
-      const isChanged = sourceFiles.some((file) => file.startsWith(`${sources}${sep}`));
+      const isChanged = unreadFolders.has(sources) || sourceFiles.some((file) => file.startsWith(`${sources}${sep}`));
       return planChanges(
         destination.marathon,
         each,
@@ -75,7 +75,7 @@ export async function planDeployment(
       );
     }),
   );
-  for (const sentence of planned.flatMap(unnoticedFiles)) context.progress.note(sentence);
+  for (const sentence of planned.flatMap(unnoticedFiles)) context.progress.warn(sentence);
   const changes = planned.flatMap((each) => each.changes);
   const removed = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
   const losses = await findLosses(context, destination, removed);
