@@ -282,6 +282,15 @@ describe('constraints of an app that is upgraded', () => {
     expect(constraintPlacements(app, instances).map(({ host }) => host)).toEqual(['node-2', 'node-4']);
   });
 
+  it('leave out an unreachable instance until it is inactive', () => {
+    const placement = { host: 'node-1', agentId: 'a', attributes: [] };
+    const app = makeApp('/app');
+    expect(constraintPlacements(app, [makeInstance({ condition: 'Unreachable', placement })])).toEqual([]);
+    expect(constraintPlacements(app, [makeInstance({ condition: 'UnreachableInactive', placement })])).toEqual([
+      placement,
+    ]);
+  });
+
   it('of stopped instances with data keep new ones away, but none that returns to its own data', () => {
     const app = makeApp('/app', { constraints: [['hostname', 'GROUP_BY', '3']], version: at(20) });
     const reservation = { volumes: [] };

@@ -58,6 +58,7 @@ export interface MatchContext {
  * The placements of existing instances that count for constraints: those with a task of the current configuration.
  * Older ones don't count, so that a new instance may run beside the one that it replaces. An instance that keeps data
  * counts whether it runs or not, but not for one that returns to its own data: scaling down must not keep that away.
+ * As in Marathon's TaskLauncherActor.scala, an unreachable instance doesn't count, but an inactive one does.
  * @param next the instance to be placed
  */
 export function constraintPlacements(
@@ -70,7 +71,8 @@ export function constraintPlacements(
     if (!instance.placement || instance.id === next?.id) continue;
     const counts = next?.reservation ? instance.goal === 'Running' : instance.goal !== 'Decommissioned';
     const bound = instance.reservation !== undefined && counts;
-    const current = !holdsNothing(instance) && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
+    const isLost = holdsNothing(instance) || instance.condition === 'Unreachable';
+    const current = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
     if (bound || current) placed.push(instance.placement);
   }
   return placed;
