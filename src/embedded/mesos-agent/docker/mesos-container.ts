@@ -5,6 +5,7 @@ import { commandLine } from '../tasks/probe.ts';
 import type { ImageInspect } from './engine.ts';
 import { limitsOf } from './limits.ts';
 import { addDns, publish, type TaskNetwork } from './network.ts';
+import { wrapToSignalTree } from './signal-tree.ts';
 import type { TaskContainer, TaskContainerContext } from './task-container.ts';
 
 export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'> {
@@ -29,7 +30,9 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
   const { config, user, mappedSandbox, placement } = context;
   const { network, forwards } = context.at;
   const { hostname, linux_info: linux, tty_info: terminal } = task.container ?? {};
-  const [program = '', ...args] = programOf(task.command ?? {}, config);
+  const line = programOf(task.command ?? {}, config);
+  // A command in the background would lose its terminal.
+  const [program = '', ...args] = terminal ? line : wrapToSignalTree(line);
   const request: ContainerRequest = {
     Image: context.image,
     Entrypoint: [program],

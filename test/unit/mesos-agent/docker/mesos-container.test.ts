@@ -43,7 +43,12 @@ describe('the command', () => {
     ['gets arguments instead of the command', { shell: false, arguments: ['a'] }, both, ['entry', 'point', 'a']],
     ['gets them behind the program of the command', { shell: false, arguments: ['a'] }, { Cmd }, ['cmd', 'a']],
     ["is the task's program", { shell: false, value: 'own', arguments: ['own', 'a'] }, both, ['own', 'a']],
-    ["is the task's shell command", { shell: true, value: 'a b' }, both, ['/bin/sh', '-c', 'a b']],
+    [
+      "is the task's shell command, in a shell that passes on SIGTERM",
+      { shell: true, value: 'a b' },
+      both,
+      ['/bin/sh', '-c', expect.any(String), '/bin/sh', '/bin/sh', '-c', 'a b'],
+    ],
   ])('%s', (_, command, config, line) => {
     const { Entrypoint = [], Cmd: args = [] } = request({ config }, command);
     expect([...Entrypoint, ...args]).toEqual(line);
