@@ -11,15 +11,20 @@ export async function runLifecycle(
   context: Context<'start'>,
   done: string,
   operation: (clusters: ClusterContext, name: string, options: LifecycleOptions) => Promise<LifecycleResult>,
+  { waitsForApps = false } = {},
 ): Promise<void> {
   const name = await clusterName(context);
   const part = context.arguments.part;
-  const result = await operation(clusterContext(context), name, {
-    part,
-    timeoutSeconds: context.options.timeout,
-    wait: context.options.wait === true,
-  });
-  await printResult(context, result, `${part ?? `The cluster '${name}'`} is ${done} (${result.seconds.toFixed(1)} s).`);
+  const { timeout: timeoutSeconds, wait = false } = context.options;
+  const result = await operation(clusterContext(context), name, { part, timeoutSeconds, wait });
+  const seconds = result.seconds + (waitsForApps ? await waitForAppsOf(context, result) : 0);
+  await printResult(context, result, `${part ?? `The cluster '${name}'`} is ${done} (${seconds.toFixed(1)} s).`);
+}
+
+/** @returns the seconds that it took */
+async function waitForAppsOf(context: Context<'start'>, result: LifecycleResult): Promise<number> {
+  const { waitForApps } = await import('../operations/wait-for-apps.ts');
+  return waitForApps(context, result, context.options.timeout);
 }
 
 /** The status is only queried if it is printed. */

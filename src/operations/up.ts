@@ -43,13 +43,21 @@ export async function bringUp(
     const how = { ...configuredTimeout(config), notesInstances, onChecked };
     const own =
       projects && project ? await projects.deployProject(context, destination, project, how) : await onChecked();
+    const seconds = result.seconds + (await waitForEarlierApps(context, result));
     context.signal.throwIfAborted();
-    return { ...result, deployed: [...deployed, ...(own ?? [])] };
+    return { ...result, seconds, deployed: [...deployed, ...(own ?? [])] };
   } catch (error) {
     if (context.signal.aborted && !options.keepFailed)
       await undoUp(createClusterContext({ ...context, signal: new AbortController().signal }), result);
     throw error;
   }
+}
+
+/** Waits for the apps that a repaired or changed cluster had before. @returns the seconds that it has waited */
+async function waitForEarlierApps(context: OperationContext, result: UpResult): Promise<number> {
+  if (result.existing === 'nothing' || result.outcome === 'unchanged') return 0;
+  const { waitForApps } = await import('./wait-for-apps.ts');
+  return waitForApps(context, result);
 }
 
 export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {

@@ -152,6 +152,43 @@ describe('stop and start', () => {
     expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
     await untilHelloRuns();
   });
+
+  describe('with an app that needs time to listen', () => {
+    const serve = "http.createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)";
+    const slow = async () => (await observed.apps<SlowApp>()).find(({ id }) => id === '/slow')!;
+    type SlowApp = { id: string; tasks: { host: string; node: string; ports: number[] }[] };
+
+    beforeAll(async () => {
+      const cmd = `cd ${place.folder} && test ! -e broken || exit 127; sleep 1; exec '${process.execPath}' -e "${serve}"`;
+      const check = { protocol: 'HTTP', intervalSeconds: 1 };
+      const app = { id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] };
+      await writeFile(join(place.folder, 'slow.json'), JSON.stringify(app));
+      await place.json('deploy', 'slow.json');
+    });
+
+    it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
+      'the app answers as soon as $commands has ended',
+      async ({ commands }) => {
+        const { node } = (await slow()).tasks[0]!;
+        for (const command of commands) {
+          const { code, stderr } = await place.run(...command.replace('NODE', node).split(' '));
+          expect({ code, stderr }).toEqual({ code: 0, stderr: expect.not.stringContaining('is not back') });
+        }
+        const { host, ports } = (await slow()).tasks[0]!;
+        expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
+      },
+    );
+
+    it('warns about an app that does not return, and still exits with 0', async () => {
+      await writeFile(join(place.folder, 'broken'), '');
+      const { code, stderr } = await place.run('restart', '-q');
+      expect({ code, stderr }).toEqual({
+        code: 0,
+        stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
+      });
+      await place.json('remove', '/slow', '--yes');
+    });
+  });
 });
 
 describe('clean-up', () => {

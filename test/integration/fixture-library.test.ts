@@ -131,6 +131,25 @@ describe('a cluster of three nodes', () => {
     abort.abort();
   });
 
+  it('waits for a task that answers, after its node was killed or restarted', async () => {
+    const serve = "http.createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)";
+    const healthChecks = [{ protocol: 'HTTP', intervalSeconds: 1 }];
+    await cluster.deploy(job('web', { cmd: `exec '${process.execPath}' -e "${serve}"`, healthChecks }));
+    const waitForResponse = async () => {
+      const { tasks = [] } = await cluster.waitFor('web', { timeoutMs: 120_000 });
+      expect(tasks).toHaveLength(1);
+      const { host, ports, node } = tasks[0]!;
+      expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
+      return cluster.node(node!);
+    };
+    const first = await waitForResponse();
+    await first.stop();
+    await first.start();
+    await (await waitForResponse()).kill();
+    await waitForResponse();
+    await cluster.reset();
+  });
+
   it('is repaired by a reset after its nodes were killed, cut off and paused', async () => {
     await cluster.node('node-2').kill();
     expect((await cluster.status()).nodes[1]).toMatchObject({ state: 'failed' });

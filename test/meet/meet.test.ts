@@ -21,7 +21,10 @@ const noLaptop = skipped(!inDocker && canHaveLaptop(), 'a lost network and a ful
 const shrinkMs = 1200_000;
 
 async function playAtRandom(machine: Machine, seed: number, choice: fc.Arbitrary<Step>[], maxCommands: number) {
-  const day = fc.asyncProperty(fc.commands(choice, { maxCommands, size: 'max' }), (all) => playDay(machine, all));
+  // Damage to what the nodes have stored only shows when they start again.
+  const last = seconds > 0 ? [repairBy('restart')] : [];
+  const commands = fc.commands(choice, { maxCommands, size: 'max' });
+  const day = fc.asyncProperty(commands, (all) => playDay(machine, [...all, ...last]));
   await fc.assert(day, { seed, numRuns: 1, unbiased: true, skipAllAfterTimeLimit: shrinkMs });
 }
 

@@ -4,5 +4,5 @@ import { runLifecycle } from '../lifecycle.ts';
 
 /** `restart [TARGET]` */
 export function run(context: Context<'restart'>): Promise<void> {
-  return runLifecycle(context, 'ready', restart);
+  return runLifecycle(context, 'ready', restart, { waitsForApps: true });
 }

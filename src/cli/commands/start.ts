@@ -4,5 +4,5 @@ import { runLifecycle } from '../lifecycle.ts';
 
 /** `start [TARGET]` */
 export function run(context: Context<'start'>): Promise<void> {
-  return runLifecycle(context, 'ready', start);
+  return runLifecycle(context, 'ready', start, { waitsForApps: true });
 }
