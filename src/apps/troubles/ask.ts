@@ -6,8 +6,10 @@ import type { LostNodes } from '../../protocols/outage.ts';
 import { contention } from '../../support/contention.ts';
 import { systemCode } from '../../support/errors.ts';
 import { httpCall } from '../../support/http-client.ts';
+import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
-import type { FirstCheck, MarathonAnswers } from './cause.ts';
+import { readerOf } from '../tasks/stream-reader.ts';
+import type { HttpCheck, MarathonAnswers } from './cause.ts';
 import type { FindPlace } from './lost-nodes.ts';
 import { pastEnds } from './past-ends.ts';
 import { roomOf } from './room.ts';
@@ -71,6 +73,12 @@ export function evidenceOf(
       return { names, partitioned: found?.partitioned, isAll: names.length > 0 && names.length === plan?.nodes.length };
     },
     faultOf: (check) => faultOf(check, plan),
+    async checkFailure(taskId) {
+      const read = async (client: MesosClient) => [
+        await lastCheckFailure(readerOf(client, await client.sandbox(taskId))),
+      ];
+      return (await ask(read).catch(() => []))[0];
+    },
   };
 }
 
@@ -89,13 +97,17 @@ function placesIn(plan: Nodes, lost: LostNodes): FindPlace {
   };
 }
 
-/** Asks an app of this machine's clusters as its health check does. */
-async function faultOf({ host, port, path }: FirstCheck, plan: Nodes | undefined): Promise<string | undefined> {
+/** Asks an app of this machine's clusters as its health or readiness check does. */
+async function faultOf(
+  { host, port, path, statuses }: HttpCheck,
+  plan: Nodes | undefined,
+): Promise<string | undefined> {
   const at = plan ? taskHost(plan, host) : host;
   if (!plan && !at.startsWith('127.')) return undefined;
   try {
     const { status } = await httpCall(`http://${at}:${port}${path}`, { timeoutMs: readTimeoutMs * contention() });
-    return status >= 200 && status < 400 ? undefined : `answers ${status}`;
+    const passes = statuses?.includes(status) ?? (status >= 200 && status < 400);
+    return passes ? undefined : `answers ${status}`;
   } catch (error) {
     // The forwarder to a container resets connections that nobody there takes.
     const isDeaf = ['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '');

@@ -7,7 +7,9 @@ import type {
   QueueItem,
   Task,
 } from '../../protocols/marathon/types.ts';
+import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import { type EndOf, startsOf, taskBefore } from './past-ends.ts';
+import { findUnready } from './readiness.ts';
 
 /** Answers of Marathon's public API about apps, which are enough to find out why one isn't running. */
 export interface MarathonAnswers {
@@ -27,7 +29,8 @@ export interface MarathonAnswers {
 export type Cause =
   /** Its tasks end by themselves. `starts` counts the starts of the instance whose task ended last. */
   | { kind: 'ended'; end: string; taskId: string; starts: number; nextTrySeconds: number; lines: readonly string[] }
-  | { kind: 'unhealthy'; check: string; answer: string; host: string }
+  /** `answer` is empty if Mesos runs the check; then the task with the id `checked` may have it in its output. */
+  | { kind: 'unhealthy'; check: string; answer: string; host: string; checked?: string }
   /**
    * No node offers what it needs; `tooLarge` if none ever will, `away` if only a node does that Mesos can't reach.
    * `absent`: nodes and agents that are down, and might offer it.
@@ -46,16 +49,31 @@ export type Cause =
   /** Its deployment has to start or stop others first. */
   | { kind: 'held'; deployment: string; by: readonly string[] }
   /** There is no sign of a problem yet. `on`: the task that is being started; `first`: what it has to answer. */
-  | { kind: 'starting'; awaits: string; on?: Pick<Task, 'host' | 'ports'> | undefined; first?: FirstCheck | undefined };
+  | {
+      kind: 'starting';
+      awaits: string;
+      on?: Pick<Task, 'host' | 'ports'> | undefined;
+      first?: FirstCheck | undefined;
+      /** The task whose COMMAND health check hasn't passed yet. */
+      checked?: string | undefined;
+      /** The readiness check that it has failed. */
+      readiness?: HttpCheck;
+    };
 
 /** What an instance in the queue awaits before its first offer is refused. */
 export const anOffer = 'an offer of a node';
 
-/** The HTTP health check of a task that never passed it. Marathon doesn't report failures in the grace period. */
-export interface FirstCheck {
+/** A request that Marathon makes to a task. */
+export interface HttpCheck {
   host: string;
   port: number;
   path: string;
+  /** The statuses with which it passes; by default 200 to 399. */
+  statuses?: readonly number[];
+}
+
+/** The HTTP health check of a task that never passed it. Marathon doesn't report failures in the grace period. */
+interface FirstCheck extends HttpCheck {
   graceSeconds: number;
 }
 
@@ -121,14 +139,21 @@ export function causeOf(
   const cause =
     away(app.tasks ?? [], isServed(app), queued) ?? unplaced(queued) ?? ended(app, queued, endOf, at) ?? unhealthy(app);
   // While instances are replaced, the old ones may still serve.
-  if (cause || isServed(app)) return cause;
+  if (cause || isServed(app)) return cause ?? findUnready(app, deployments);
   const on = app.tasks?.find(({ state }) => state === 'TASK_STAGING' || state === 'TASK_STARTING');
   return (
     held(app, deployments) ?? {
       kind: 'starting',
-      ...(on ? { awaits: 'its start', on } : { awaits: awaited(app, queued), first: firstCheck(app) }),
+      ...(on
+        ? { awaits: 'its start', on }
+        : { awaits: awaited(app, queued), first: firstCheck(app), checked: findUncheckedTask(app) }),
     }
   );
+}
+
+function findUncheckedTask({ healthChecks = [], tasks = [] }: AppInfo): string | undefined {
+  if (!healthChecks[0]?.command) return undefined;
+  return tasks.find((task) => task.state === 'TASK_RUNNING' && !task.healthCheckResults.some(({ alive }) => alive))?.id;
 }
 
 function firstCheck(app: AppInfo): FirstCheck | undefined {
@@ -199,7 +224,7 @@ function ended(app: AppInfo, queued: QueueItem | undefined, endOf: EndOf, at: nu
     if (now ? isLast && !hasRecovered(app, now, taskId, endOf, at) : !isNumbered(taskId) && !isServed(app)) {
       const answer = /health check failed\. Reason: (.*)/s.exec(message)?.[1];
       return answer === undefined
-        ? crash(taskId, describeEnd(message) || state)
+        ? crash(taskId, describeEnd(message, app.mem) || state)
         : { kind: 'unhealthy', ...checkWith(app, 0, answer), host: failure.host };
     }
   }
@@ -231,7 +256,9 @@ function hasRecovered(app: AppInfo, task: Task, crashed: string, endOf: EndOf, a
 function unhealthy(app: AppInfo): Cause | undefined {
   const [task] = unhealthyTasks(app);
   const failing = task && failingCheck(app, task);
-  return failing && { kind: 'unhealthy', ...failing, host: task.host };
+  return (
+    failing && { kind: 'unhealthy', ...failing, host: task.host, ...(failing.answer === '' && { checked: task.id }) }
+  );
 }
 
 function failingCheck(app: AppInfo, task: Task): { check: string; answer: string } | undefined {
@@ -299,8 +326,19 @@ function isNumbered(taskId: string): boolean {
   return instanceOf(taskId) !== taskId;
 }
 
-/** Mesos' `Command exited with status 3` → `exited with 3`. */
-export function describeEnd(message: string): string {
+/**
+ * Mesos' `Command exited with status 3` → `exited with 3`.
+ * @param mem the megabytes that the task has asked for, if they are known
+ */
+export function describeEnd(message: string, mem?: number): string {
+  const outOfMemory = `out of memory${mem === undefined ? '' : `; its mem is ${mem} MB`}`;
+  // An upstream agent adds a page of statistics to this message.
+  if (message.startsWith('Memory limit exceeded')) return `ran ${outOfMemory}`;
+  const [end = '', isOverLimit] = hideUriCredentials(message).split(/(: it used more memory than its limit)/);
+  return `${describeExit(end)}${isOverLimit ? ` (${outOfMemory})` : ''}`;
+}
+
+function describeExit(message: string): string {
   const status = /^(?:Command|Container) exited with status (\d+)/.exec(message)?.[1];
   if (status !== undefined) return `exited with ${status}`;
   const [, image, reason = ''] = /Failed to run 'docker .*\bpull (\S+)'.*?stderr='(.*)'/s.exec(message) ?? [];

@@ -68,9 +68,10 @@ function ended(pod: PodStatus, queued: QueuePodItem | undefined): Cause | undefi
   const { containerId: taskId, message = '' } = end;
   // Task ids of pods end in the container's name and a number.
   const [, name = taskId, starts = 1] = /\.([^.]+)\.(\d+)$/.exec(taskId) ?? [];
+  const mem = pod.spec.containers.find((container) => container.name === name)?.resources.mem;
   return {
     kind: 'ended',
-    end: `${name} ${describeEnd(message) || 'ended'}`,
+    end: `${name} ${describeEnd(message, mem) || 'ended'}`,
     taskId,
     starts: Number(starts),
     nextTrySeconds: queued?.delay.timeLeftSeconds ?? 0,

@@ -14,8 +14,8 @@ export function describeCause(app: Demand, cause: Cause): string {
     case 'ended':
       return describeEnding(cause);
     case 'unhealthy': {
-      const status = /^HTTP status (\d+)/.exec(cause.answer)?.[1];
-      return `unhealthy: ${cause.check}${status ? ` answers ${status}` : `: ${cause.answer}`}`;
+      const status = /^(?:got )?HTTP status (\d+)/.exec(cause.answer)?.[1];
+      return `unhealthy: ${cause.check}${status ? ` answers ${status}` : `: ${cause.answer || 'it fails'}`}`;
     }
     case 'unplaced':
       return cause.away ? describeAway(cause.away) : describeLack(app, cause);

@@ -1,5 +1,5 @@
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { anOffer, type Cause, causeOf, type FirstCheck, type MarathonAnswers } from './cause.ts';
+import { anOffer, type Cause, causeOf, type HttpCheck, type MarathonAnswers } from './cause.ts';
 import { causeByNode, type FindPlace } from './lost-nodes.ts';
 import { crashesUpTo, type EndOf, startsOf } from './past-ends.ts';
 import { causeOfPod, demandOfPod } from './pod-cause.ts';
@@ -22,7 +22,9 @@ export interface Evidence {
   /** Whether a host isn't one of the cluster's any more. */
   hasLeft?(host: string, ports: readonly number[]): boolean;
   /** What is wrong with the answer to a health check; undefined if nothing is, or it isn't known. */
-  faultOf?(check: FirstCheck): Promise<string | undefined>;
+  faultOf?(check: HttpCheck): Promise<string | undefined>;
+  /** Why a health check that Mesos runs has failed last, if the task's agent says so. */
+  checkFailure?(taskId: string): Promise<string | undefined>;
 }
 
 export type Trouble = Cause & {
@@ -61,18 +63,11 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
   switch (cause.kind) {
     case 'ended':
       return { ...cause, lines: await evidence.lines(cause.taskId).catch(() => []) };
-    case 'starting': {
-      const { awaits, on, first } = cause;
-      if (awaits === anOffer) {
-        const absent = await evidence.absent?.();
-        return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
-      }
-      if (on) return { kind: 'starting', awaits: `${awaits} on ${evidence.nodeAt?.(on.host, on.ports) ?? on.host}` };
-      const fault = first && (await evidence.faultOf?.(first));
-      if (!fault) return { kind: 'starting', awaits };
-      const { path, graceSeconds } = first;
-      const untold = `Marathon ignores that for ${graceSeconds} s (gracePeriodSeconds)`;
-      return { kind: 'starting', awaits: `a good answer to its health check: GET ${path} ${fault}; ${untold}` };
+    case 'starting':
+      return explainStart(cause, evidence);
+    case 'unhealthy': {
+      const { checked, ...rest } = cause;
+      return { ...rest, answer: (checked && (await evidence.checkFailure?.(checked))) || cause.answer };
     }
     case 'unplaced': {
       const nodes = await evidence.nodes().catch(() => []);
@@ -97,6 +92,22 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
     default:
       return cause;
   }
+}
+
+async function explainStart(cause: Extract<Cause, { kind: 'starting' }>, evidence: Evidence): Promise<Cause> {
+  const { awaits, on, first, checked, readiness } = cause;
+  const waitFor = (what: string): Cause => ({ kind: 'starting', awaits: what });
+  if (awaits === anOffer) {
+    const absent = await evidence.absent?.();
+    return absent?.isAll ? { kind: 'unplaced', reasons: [], ...absentIn(absent) } : cause;
+  }
+  if (on) return waitFor(`${awaits} on ${evidence.nodeAt?.(on.host, on.ports) ?? on.host}`);
+  const failure = checked ? await evidence.checkFailure?.(checked) : readiness && (await evidence.faultOf?.(readiness));
+  if (failure) return waitFor(`${awaits} ${failure}`);
+  const fault = first && (await evidence.faultOf?.(first));
+  if (!fault) return waitFor(awaits);
+  const untold = `Marathon ignores that for ${first.graceSeconds} s (gracePeriodSeconds)`;
+  return waitFor(`a good answer to its health check: GET ${first.path} ${fault}; ${untold}`);
 }
 
 function absentIn({ names, partitioned = [] }: Awaited<ReturnType<Required<Evidence>['absent']>>) {

@@ -116,7 +116,9 @@ describe('a health check', () => {
 
   test("by command writes its exit code and last line to the task's stderr once", async () => {
     const command = { shell: true, value: 'echo checking; echo no database; sleep 5 & exit 3' };
-    launch('loud', { health_check: { ...quick, type: 'COMMAND', command, consecutive_failures: 2 } });
+    launch('loud', {
+      health_check: { ...quick, type: 'COMMAND', command, grace_period_seconds: 0, consecutive_failures: 2 },
+    });
     await master.update('loud', 'TASK_KILLED');
     const stderr = join(work.path, 'slaves/latest/frameworks/framework-1/executors/loud/runs/latest/stderr');
     const note = 'devcluster: the health check exited with 3: no database';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { type MarathonAnswers, unhealthyTasks } from '../../../src/apps/troubles/cause.ts';
+import { type HttpCheck, type MarathonAnswers, unhealthyTasks } from '../../../src/apps/troubles/cause.ts';
 import type { Room } from '../../../src/apps/troubles/room.ts';
 import { findTroubles } from '../../../src/apps/troubles/trouble.ts';
 import type { PodStatus, QueuePodItem } from '../../../src/protocols/marathon/pods.ts';
@@ -81,6 +81,62 @@ describe('why an app is not running', () => {
     );
     const [task] = appOf('/young').tasks!;
     expect(asked).toEqual([{ host: task!.host, port: task!.ports[0], path: '/', graceSeconds: 300 }]);
+  });
+
+  it.each([
+    [
+      'Container exited with status 137: it used more memory than its limit',
+      'exited with 137 (out of memory; its mem is 48 MB) after',
+    ],
+    [
+      'Memory limit exceeded: Requested: 80MB Maximum Used: 80MB\n\nMEMORY STATISTICS:',
+      'ran out of memory; its mem is 48 MB after',
+    ],
+    ["Failed to fetch 'https://anna:hunter2@example.com/a'", "Failed to fetch 'https://anna:(removed)@example.com/a'"],
+  ])('is told by the message %j', async (message, beginning) => {
+    const lastTaskFailure = { ...appOf('/dies').lastTaskFailure!, message };
+    const [trouble] = await find(only('/dies', { mem: 48, lastTaskFailure }));
+    expect(trouble!.sentence.slice(0, beginning.length)).toBe(beginning);
+  });
+
+  it('is what a COMMAND health check has written, during the grace period and after it', async () => {
+    const checkFailure = async () => 'exited with 127: sh: curl: not found';
+    const sentenceOf = async (id: string) => {
+      const { healthChecks = [], tasks = [] } = appOf(id);
+      const changes = {
+        healthChecks: [{ ...healthChecks[0]!, protocol: 'COMMAND', command: { value: 'curl' } }],
+        tasks: tasks.map((task) => ({
+          ...task,
+          healthCheckResults: task.healthCheckResults.map((result) => ({ ...result, lastFailureCause: '' })),
+        })),
+      } as Partial<AppInfo>;
+      return (await findTroubles(only(id, changes), { nodes, lines, checkFailure }))[0]!.sentence;
+    };
+    expect(await sentenceOf('/young')).toBe(
+      'waits for its first health check: `curl` exited with 127: sh: curl: not found',
+    );
+    expect(await sentenceOf('/ill')).toBe('unhealthy: `curl`: exited with 127: sh: curl: not found');
+  });
+
+  it('is a readiness check that a healthy task fails', async () => {
+    const [task] = appOf('/young').tasks!;
+    const changes = {
+      healthChecks: [],
+      tasksRunning: 1,
+      tasks: [{ ...task!, ports: [31000, 31001] }],
+      portDefinitions: [{ name: 'web' }, { name: 'admin' }],
+      readinessChecks: [{ protocol: 'HTTP', path: '/ready', portName: 'admin', httpStatusCodesForReady: [204] }],
+    } as unknown as Partial<AppInfo>;
+    const faultOf = async ({ port, statuses }: HttpCheck) => `answers 200 at ${port}, not ${statuses}`;
+    const sentencesWith = async (result: object) => {
+      const currentActions = [{ app: '/young', readinessCheckResults: [{ taskId: task!.id, ...result }] }];
+      const answers = { ...only('/young', changes), deployments: [{ currentActions }] as never };
+      return (await findTroubles(answers, { nodes, lines, faultOf })).map(({ sentence }) => sentence);
+    };
+    const waits = 'waits for its readiness check: GET /ready answers';
+    expect(await sentencesWith({ ready: false })).toEqual([`${waits} 200 at 31001, not 204`]);
+    expect(await sentencesWith({ ready: false, lastResponse: { status: 404 } })).toEqual([`${waits} 404`]);
+    expect(await sentencesWith({ ready: true })).toEqual([]);
   });
 
   it('is told by the node of its task once that is known to be down, whatever Marathon says', async () => {
