@@ -44,21 +44,31 @@ export async function changeApps(
 /**
  * Prints the deployments as `deploy --json` does.
  * @param removed the app or group that they remove; they may also complete upgrades of others
+ * @param defined the ids of the apps in the deployed files; several deployments are reported by these
  * @returns the exit code
  */
-export function reportDeployments(context: CommandContext, results: readonly Deployed[], removed?: string): number {
+export function reportDeployments(
+  context: CommandContext,
+  results: readonly Deployed[],
+  removed?: string,
+  defined: readonly string[] = [],
+): number {
   const deployments = results.map((result) =>
     'state' in result ? result : { id: result.deploymentId, version: result.version, state: 'submitted' },
   );
   const failed = results.filter(
     (result): result is DeploymentOutcome => 'state' in result && result.state === 'failed',
   );
-  const text = results.map((result) =>
+  const isByApp = results.length > 1 && defined.length > 0 && results.every((result) => 'state' in result);
+  const changed = new Set(results.flatMap((result) => ('state' in result ? result.apps : [])));
+  const unchanged = isByApp ? defined.filter((id) => !changed.has(id)).map((id) => `unchanged: ${id}`) : [];
+  const reported = isByApp ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0) : results;
+  const text = reported.map((result) =>
     'state' in result
       ? describeOutcome(result, removed)
       : `deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
-  context.output.result({ deployments }, text.join('\n'));
+  context.output.result({ deployments }, [...text, ...unchanged].join('\n'));
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;
 }
 

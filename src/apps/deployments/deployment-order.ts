@@ -1,0 +1,80 @@
+import type { AppInput, GroupInput } from '../../clients/marathon.ts';
+import { canonical, parentsOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
+import { type Definitions, isPod } from '../definitions/definition.ts';
+
+type Batch = Pick<Definitions, 'apps' | 'groups'>;
+
+/** An app, a pod or a group at the top of a file. */
+interface Entry {
+  kind: keyof Batch;
+  definition: AppInput | GroupInput;
+  /** The entries that must be deployed before it, or with it. */
+  needs: Set<Entry>;
+}
+
+/**
+ * Divides files into deployments, and orders these so that each comes after those with its `dependencies`: Marathon
+ * respects them only within one deployment. Otherwise the files keep their order. The apps of a file stay together,
+ * unless another deployment has to come between them.
+ */
+export function orderByDependencies(files: readonly Batch[]): Batch[] {
+  let pending = files.flatMap(divideFile);
+  linkEntries(pending.flat());
+  const done = new Set<Entry>();
+  const ordered: Entry[][] = [];
+  while (pending.length > 0) {
+    const next = selectNext(pending, done);
+    ordered.push(next);
+    for (const entry of next) done.add(entry);
+    pending = pending.map((entries) => entries.filter((entry) => !done.has(entry))).filter(({ length }) => length > 0);
+  }
+  const select = (entries: Entry[], kind: keyof Batch) =>
+    entries.filter((entry) => entry.kind === kind).map(({ definition }) => definition);
+  return ordered.map((entries) => ({ apps: select(entries, 'apps'), groups: select(entries, 'groups') }));
+}
+
+/** All apps of a file change in one deployment; each pod and each group needs its own. */
+function divideFile({ apps, groups }: Batch): Entry[][] {
+  const toEntry = (kind: keyof Batch) => (definition: AppInput) => ({ kind, definition, needs: new Set<Entry>() });
+  const single = [...apps.filter(isPod).map(toEntry('apps')), ...groups.map(toEntry('groups'))];
+  const together = apps.filter((app) => !isPod(app)).map(toEntry('apps'));
+  return [...(together.length > 0 ? [together] : []), ...single.map((entry) => [entry])];
+}
+
+/** Fills in `needs`. Depending on a group means depending on everything in it. */
+function linkEntries(entries: readonly Entry[]): void {
+  const members = entries.flatMap((entry) =>
+    listMembers(entry.kind, entry.definition, rootPath).map((member) => ({ ...member, entry })),
+  );
+  const within = new Map<string, Set<Entry>>();
+  const lastDefined = new Map<string, Entry>();
+  for (const { id, entry } of members) {
+    // Of two definitions with one id, the second must still win.
+    entry.needs.add(lastDefined.get(id) ?? entry);
+    lastDefined.set(id, entry);
+    for (const each of [id, ...parentsOf(id)]) within.set(each, (within.get(each) ?? new Set<Entry>()).add(entry));
+  }
+  for (const { dependencies, entry } of members)
+    for (const needed of dependencies.flatMap((id) => [...(within.get(id) ?? [])])) entry.needs.add(needed);
+}
+
+/** Lists a definition and everything in it, with absolute ids. Objects of the library haven't been validated. */
+function listMembers(kind: string, definition: GroupInput, base: string): { id: string; dependencies: string[] }[] {
+  const id = canonical(definition.id, base);
+  const listAt = (field: string) => [definition[field] ?? []].flat();
+  const dependencies = listAt('dependencies').map((each) => canonical(String(each), kind === 'groups' ? id : base));
+  const inside = (kind === 'groups' ? ['apps', 'pods', 'groups'] : []).flatMap((field) =>
+    listAt(field).flatMap((member) => listMembers(field, member as GroupInput, id)),
+  );
+  return [{ id, dependencies }, ...inside];
+}
+
+function selectNext(pending: readonly Entry[][], done: ReadonlySet<Entry>): Entry[] {
+  const isReady = ({ needs }: Entry, companions: readonly Entry[]) =>
+    [...needs].every((needed) => done.has(needed) || companions.includes(needed));
+  const whole = pending.find((entries) => entries.every((entry) => isReady(entry, entries)));
+  if (whole) return whole;
+  const parts = pending.map((entries) => entries.filter((entry) => isReady(entry, [entry])));
+  // Groups that need each other's apps have no right order, since a group can't be divided.
+  return parts.find(({ length }) => length > 0) ?? pending[0] ?? [];
+}
