@@ -152,6 +152,39 @@ describe("an app's life", () => {
   });
 });
 
+describe('a folder of production definitions', () => {
+  it('runs with the patches and in the order of its dependencies, but is unpatched elsewhere', async () => {
+    const small = { cpus: 0.1, mem: 16 };
+    const started = join(place.folder, 'store-started');
+    const api = { id: '/till/api', dependencies: ['/till/store'], cmd: `test -e ${started} && exec sleep 1000` };
+    await mkdir(join(place.folder, 'till'));
+    await definition('till/api.json', { ...api, ...small, constraints: [['rack', 'CLUSTER', 'production']] });
+    await definition('till/store.json', { id: '/till/store', cmd: `touch ${started}; exec sleep 1000`, ...small });
+    const patch = (word: string) =>
+      definition('till.yml', {
+        patches: [{ app: '/till/api', set: { 'env.WORD': word }, remove: ['constraints[rack]'] }],
+      });
+    const run = (...args: string[]) => call(place, ...args, '--config', 'till.yml');
+
+    await patch('local-word');
+    expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/store\ndeployed: /till/api\n');
+    await patch('edited-word');
+    expect((await run('diff', 'till')).stdout).toContain('~ env.WORD: "local-word" → "edited-word"');
+    expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/api\nunchanged: /till/store\n');
+    expect((await run('diff', 'till/store.json')).stderr).not.toContain('matches');
+
+    const { MARATHON_URL: url = '' } = await callJson<Record<string, string>>(place, 'env');
+    const { stdout: onTarget } = await run('diff', 'till', '--target', url);
+    expect(onTarget).toMatch(/- env.*edited-word/);
+    expect(onTarget).toMatch(/\+ constraints.*production/);
+    await definition('till/api.json', { ...api, ...small, container: { docker: { image: 'api:1' } } });
+    const manifests = await run('generate', 'kubernetes', join(place.folder, 'till/api.json'));
+    expect(manifests.stdout).toContain('api:1');
+    expect(manifests.stdout).not.toContain('WORD');
+    await callJson(place, 'remove', '/till');
+  });
+});
+
 describe('the catalog', () => {
   interface Added {
     id: string;

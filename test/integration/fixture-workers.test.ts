@@ -16,6 +16,7 @@ beforeAll(async () => {
   ({ run, stop } = await startTestRun({
     nodes: 1,
     stateHome,
+    patches: [{ app: ['/shared', '/patched'], set: { 'labels.cluster': '{{cluster.name}}' } }],
     apps: [{ id: 'shared', cmd: 'echo for all; sleep 1000', cpus: 0.1, mem: 16 }],
   }));
 });
@@ -80,4 +81,11 @@ it("a reset clears the worker's history, and a later report still says what happ
   const summary = await reportFailure(worker!, test, join(stateHome, 'reports'));
   expect(summary).toMatch(/what happened:\n[\s\S]*\/w7\/crash exited with 3: `oops`/);
   expect(summary).not.toMatch(/\/w8\/|earlier deployment/);
+});
+
+it("patches the first apps, and a worker's by their ids without its group", async () => {
+  const worker = await joinCluster({ run, worker: 'w9' });
+  await worker.deploy(['patched', 'other'].map((id) => ({ id, cmd: 'true', instances: 0 })));
+  const patched = (await worker.marathon.apps()).filter(({ labels }) => labels?.cluster === worker.name);
+  expect(patched.map(({ id }) => id).sort()).toEqual(['/shared', '/w9/patched']);
 });
