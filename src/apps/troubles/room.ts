@@ -17,19 +17,35 @@ export interface Room {
 const units = { cpus: 'cpus', gpus: 'gpus', mem: 'MB of memory', disk: 'MB of disk' } as const;
 const names = Object.keys(units) as (keyof Amounts)[];
 
-/** @param agents as a master lists them in `/state` and `/slaves` */
-export function roomOf(
-  agents: readonly { hostname?: string; resources?: Amounts & { ports?: string }; used_resources?: Amounts }[],
-): Room[] {
-  return agents.map(
-    ({ hostname: host, resources: total = {} as Amounts & { ports?: string }, used_resources: used = {} }) => ({
+type Resources = Amounts & { ports?: string };
+
+/** An agent as a master lists it in `/state` and `/slaves`. */
+interface ListedAgent {
+  hostname?: string;
+  resources?: Resources;
+  used_resources?: Amounts;
+  unreserved_resources?: Resources;
+  reserved_resources?: Record<string, Resources>;
+}
+
+export function roomOf(agents: readonly ListedAgent[]): Room[] {
+  return agents.map((agent) => {
+    const { hostname: host, resources: total = {}, used_resources: used = {} } = agent;
+    return {
       host,
-      total,
+      total: isListedTwice(agent) ? { ...total, ...halve(total) } : total,
       ports: total.ports?.replace(/[[\]]/g, ''),
       free: Object.fromEntries(names.map((name) => [name, (total[name] ?? 0) - (used[name] ?? 0)])),
-    }),
-  );
+    };
+  });
 }
+
+/** With `platform: dcos`, an agent offers its node to each of two roles. Only then do both roles have the same ports. */
+function isListedTwice({ resources, unreserved_resources, reserved_resources }: ListedAgent): boolean {
+  return unreserved_resources?.ports !== undefined && reserved_resources?.slave_public?.ports === resources?.ports;
+}
+
+const halve = ({ cpus = 0, mem = 0, disk = 0 }: Amounts): Amounts => ({ cpus: cpus / 2, mem: mem / 2, disk: disk / 2 });
 
 /**
  * Why no node can run what is wanted, as the end of a sentence: `needs 9 cpus, no node has more than 4`.
