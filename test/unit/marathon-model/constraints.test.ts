@@ -2,13 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   fieldValue,
-  formatScalar,
   meetsConstraint,
   placementOf,
   selectToKeepEven,
 } from '../../../src/embedded/marathon/model/constraints.ts';
 import type { Instance, Placement } from '../../../src/embedded/marathon/model/instance.ts';
 import { compareVictims, selectVictims } from '../../../src/embedded/marathon/model/kill-selection.ts';
+import { formatScalar } from '../../../src/protocols/marathon/constraint-values.ts';
 import type { Constraint } from '../../../src/protocols/marathon/types.ts';
 import type { Attribute } from '../../../src/protocols/mesos/types.ts';
 import { at, makeInstance } from './make.ts';

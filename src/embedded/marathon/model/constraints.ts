@@ -1,35 +1,11 @@
-import { matchesPattern } from '../../../protocols/marathon/patterns/match.ts';
+import { acceptsValue, attributeText } from '../../../protocols/marathon/constraint-values.ts';
 import type { Constraint } from '../../../protocols/marathon/types.ts';
-import type { Attribute, Offer } from '../../../protocols/mesos/types.ts';
+import type { Offer } from '../../../protocols/mesos/types.ts';
 import type { Instance, Placement } from './instance.ts';
 
 /** Placement constraints. Source: mesos/Constraints.scala and SchedulingValidation.scala of Marathon. */
 
 const wholeNumber = /^[+-]?\d{1,10}$/;
-
-/** Rounds to at most three decimals, ties to even, without trailing zeros. */
-export function formatScalar(value: number): string {
-  const shifted = value * 1000;
-  const floor = Math.floor(shifted);
-  const isHalf = Math.abs(shifted - floor - 0.5) < 1e-9;
-  const thousandths = isHalf ? (floor % 2 === 0 ? floor : floor + 1) : Math.round(shifted);
-  return String(thousandths === 0 ? 0 : thousandths / 1000);
-}
-
-function attributeText(attribute: Attribute): string {
-  switch (attribute.type) {
-    case 'SCALAR':
-      return formatScalar(attribute.scalar?.value ?? 0);
-    case 'TEXT':
-      return attribute.text?.value ?? '';
-    case 'RANGES': {
-      const ranges = [...(attribute.ranges?.range ?? [])].sort((a, b) => a.begin - b.begin);
-      return `[${ranges.map(({ begin, end }) => `${begin}-${end}`).join(',')}]`;
-    }
-    case 'SET':
-      return `{${[...(attribute.set?.item ?? [])].sort().join(',')}}`;
-  }
-}
 
 /** The value of a constraint's field on an agent, as text; undefined when the agent has no such attribute. */
 export function fieldValue(placement: Placement, field: string): string | undefined {
@@ -87,32 +63,27 @@ function meetsGroupBy(
  * @param instances the app's wanted number of instances, which GROUP_BY divides
  */
 export function meetsConstraint(
-  [field, operator, value = '']: Constraint,
+  constraint: Constraint,
   placed: readonly Placement[],
   offer: Placement,
   instances: number,
 ): boolean {
+  const [field, operator, value = ''] = constraint;
   const offered = fieldValue(offer, field);
-  if (offered === undefined) return operator === 'UNLIKE';
+  if (!acceptsValue(constraint, offered)) return false;
+  if (offered === undefined) return true;
   const values = () => placed.map((placement) => fieldValue(placement, field));
   switch (operator) {
     case 'UNIQUE':
       return !values().includes(offered);
     case 'CLUSTER':
-      if (value !== '') return offered === value;
-      return placed.length === 0 || values()[0] === offered;
+      return value !== '' || placed.length === 0 || values()[0] === offered;
     case 'GROUP_BY':
       return meetsGroupBy(offered, wholeNumber.test(value) ? Number(value) : 0, instances, countBy(values()));
     case 'MAX_PER':
       return values().filter((each) => each === offered).length < Number(value);
-    case 'LIKE':
-      return value !== '' && matchesPattern(value, offered);
-    case 'UNLIKE':
-      return value !== '' && !matchesPattern(value, offered);
-    case 'IS':
-      return offered === (/^\d+(\.\d+)?$/.test(value) ? formatScalar(Number(value)) : value);
     default:
-      return false;
+      return true;
   }
 }
 

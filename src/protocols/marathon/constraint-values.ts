@@ -1,0 +1,48 @@
+/** How a constraint compares an agent's value. Source: mesos/Constraints.scala of Marathon. */
+import type { Attribute } from '../mesos/types.ts';
+import { matchesPattern } from './patterns/match.ts';
+import type { Constraint } from './types.ts';
+
+/** Rounds to at most three decimals, ties to even, without trailing zeros. */
+export function formatScalar(value: number): string {
+  const shifted = value * 1000;
+  const floor = Math.floor(shifted);
+  const isHalf = Math.abs(shifted - floor - 0.5) < 1e-9;
+  const thousandths = isHalf ? (floor % 2 === 0 ? floor : floor + 1) : Math.round(shifted);
+  return String(thousandths === 0 ? 0 : thousandths / 1000);
+}
+
+export function attributeText(attribute: Attribute): string {
+  switch (attribute.type) {
+    case 'SCALAR':
+      return formatScalar(attribute.scalar?.value ?? 0);
+    case 'TEXT':
+      return attribute.text?.value ?? '';
+    case 'RANGES': {
+      const ranges = [...(attribute.ranges?.range ?? [])].sort((a, b) => a.begin - b.begin);
+      return `[${ranges.map(({ begin, end }) => `${begin}-${end}`).join(',')}]`;
+    }
+    case 'SET':
+      return `{${[...(attribute.set?.item ?? [])].sort().join(',')}}`;
+  }
+}
+
+/**
+ * Whether the constraint allows an agent with this value, wherever the other instances are.
+ * @param offered undefined if the agent has no such attribute
+ */
+export function acceptsValue([, operator, value = '']: Constraint, offered: string | undefined): boolean {
+  if (offered === undefined) return operator === 'UNLIKE';
+  switch (operator) {
+    case 'CLUSTER':
+      return value === '' || offered === value;
+    case 'LIKE':
+      return value !== '' && matchesPattern(value, offered);
+    case 'UNLIKE':
+      return value !== '' && !matchesPattern(value, offered);
+    case 'IS':
+      return offered === (/^\d+(\.\d+)?$/.test(value) ? formatScalar(Number(value)) : value);
+    default:
+      return ['UNIQUE', 'GROUP_BY', 'MAX_PER'].includes(operator);
+  }
+}
