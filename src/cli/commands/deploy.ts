@@ -1,3 +1,4 @@
+import { findingToJson } from '../../apps/preflight/findings.ts';
 import { deployPlanned, planDeployment } from '../../operations/deploy/plan.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -18,7 +19,10 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   const planned = await planDeployment(context, destination, await planOptions(context, !dryRun));
   const { changes } = planned;
   if (dryRun) {
-    context.output.result({ changes }, formatPlan(planned, context.output.style));
+    context.output.result(
+      { changes, findings: planned.findings.map(findingToJson) },
+      formatPlan(planned, context.output.style),
+    );
     return 0;
   }
   if (changes.some(({ change }) => change !== 'create'))

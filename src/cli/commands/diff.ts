@@ -1,3 +1,4 @@
+import { findingToJson } from '../../apps/preflight/findings.ts';
 import { planDeployment } from '../../operations/deploy/plan.ts';
 import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
@@ -9,7 +10,11 @@ export async function run(context: Context<'diff'>): Promise<void> {
   const planned = await planDeployment(context, await openApps(context), await planOptions(context, false));
   const { changes } = planned;
   context.output.result(
-    { changed: changes.some(({ change }) => change !== 'none'), changes },
+    {
+      changed: changes.some(({ change }) => change !== 'none'),
+      changes,
+      findings: planned.findings.map(findingToJson),
+    },
     formatPlan(planned, context.output.style),
   );
 }

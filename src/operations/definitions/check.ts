@@ -1,10 +1,14 @@
 import { refuseMistakes } from '../../apps/definitions/mistakes.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
+import { formatFindings } from '../../apps/preflight/findings.ts';
+import type { Finding } from '../../apps/preflight/types.ts';
 import type { Force } from '../../clients/marathon.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { checkSecrets } from '../secrets.ts';
 import { differencesHere } from './differences-here.ts';
+import { findProblems } from './preflight.ts';
 import { assertAgentsSupport } from './upstream-agents.ts';
 
 /**
@@ -17,10 +21,35 @@ export async function checkDefinitions(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
   force: Force = {},
-): Promise<void> {
-  await refuseMistakes(destination.marathon, definitions, force);
-  if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
-  await checkSecrets(context, destination, definitions);
-  if (destination.cluster)
-    for (const sentence of await differencesHere(destination.cluster, definitions)) context.progress.warn(sentence);
+): Promise<Finding[]> {
+  const { cluster } = destination;
+  const findings = await checkWithPreflight(context, destination, definitions, async () => {
+    await refuseMistakes(destination.marathon, definitions, force);
+    if (cluster) assertAgentsSupport(cluster.plan, definitions);
+    await checkSecrets(context, destination, definitions);
+  });
+  if (cluster) for (const sentence of await differencesHere(cluster, definitions)) context.progress.warn(sentence);
+  return findings;
+}
+
+/**
+ * Validates definitions and warns of the preflight check's findings. It does that for rejected definitions too, so that
+ * the user learns of all obstacles in one attempt.
+ */
+export async function checkWithPreflight(
+  context: OperationContext,
+  destination: Destination,
+  definitions: readonly RenderedDefinitions[],
+  validate: () => Promise<void>,
+): Promise<Finding[]> {
+  const rejection = await validate().catch((error: unknown) => {
+    if (error instanceof DevclusterError && error.kind === 'usage') return error;
+    throw error;
+  });
+  const findings = (await findProblems(context, destination, definitions)).filter(
+    ({ kind }) => kind !== 'secret' || rejection?.code !== 'SECRET_MISSING',
+  );
+  for (const paragraph of formatFindings(findings)) context.progress.warn(paragraph);
+  if (rejection) throw rejection;
+  return findings;
 }

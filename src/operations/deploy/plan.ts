@@ -3,6 +3,7 @@ import { imagesOf } from '../../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../../apps/definitions/render.ts';
 import type { AppChange, Difference } from '../../apps/deployments/differences.ts';
 import { planChanges, unnoticedFiles } from '../../apps/deployments/plan-changes.ts';
+import type { Finding } from '../../apps/preflight/types.ts';
 import { pushImage } from '../../apps/source/image.ts';
 import { namesPathIn } from '../../apps/source/named-paths.ts';
 import { type DataLoss, isRestorable } from '../../apps/trash/loss.ts';
@@ -28,6 +29,7 @@ export interface PlannedDeployment {
   changes: PlannedChange[];
   losses: DataLoss[];
   images: BuiltImage[];
+  findings: Finding[];
 }
 
 export interface PlanOptions extends Force {
@@ -55,7 +57,7 @@ export async function planDeployment(
     label: true,
     plainSecret: plain?.read,
   });
-  await checkDefinitions(context, destination, definitions, { force });
+  const findings = await checkDefinitions(context, destination, definitions, { force });
   const rebuilt = images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
   if (rebuilt.length > 0 && !destination.cluster)
     context.progress.warn(
@@ -84,6 +86,7 @@ export async function planDeployment(
     changes: hideValues(changes, plain?.values ?? []).map((change) => withData(change, losses)),
     losses,
     images,
+    findings,
   };
 }
 

@@ -1,6 +1,4 @@
 import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
-import { fixedPorts } from '../../apps/troubles/room.ts';
-import type { Trouble } from '../../apps/troubles/trouble.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -50,40 +48,6 @@ export function jobAdvice(
   return `Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
 }
 
-/** Docker's message, and Podman's. */
-const missingNetwork = /\bnetwork ([\w.-]+) not found|network with name or ID ([\w.-]+): network not found/;
-
-/** What agents offer on a cluster that doesn't set their ports. */
-const isMesosDefault = (port: number) => port >= 31_000 && port <= 32_000;
-
-/** The step after which definitions that run on other clusters run here too. */
-async function stepsToRunUnchanged(
-  troubles: readonly Trouble[],
-  marathon: Pick<MarathonClient, 'app'>,
-): Promise<string[]> {
-  const networks = new Set<string>();
-  const ports = new Set<number>();
-  for (const trouble of troubles) {
-    if (trouble.kind === 'ended') {
-      // An app's own output may have the same words.
-      const ofDocker = trouble.lines.filter((line) => /Error response from daemon/.test(line));
-      const [, docker, podman] = missingNetwork.exec([trouble.end, ...ofDocker].join('\n')) ?? [];
-      const name = docker ?? podman;
-      if (name) networks.add(name);
-    }
-    const [, port] = (trouble.kind === 'unplaced' && /^needs port (\d+)/.exec(trouble.tooLarge ?? '')) || [];
-    if (!isMesosDefault(Number(port))) continue;
-    const app = await marathon.app(trouble.app).catch(() => undefined);
-    for (const each of [Number(port), ...(app ? fixedPorts(app) : [])]) if (isMesosDefault(each)) ports.add(each);
-  }
-  const steps = [...networks].map(
-    (name) => `Docker has no network ${name}. After \`docker network create ${name}\`, the definition runs unchanged.`,
-  );
-  if (ports.size === 0) return steps;
-  const setting = `network: { fixedPorts: [${[...ports].join(', ')}] }`;
-  return [...steps, `To run the definition unchanged, add \`${setting}\` to devcluster.yml and run \`devcluster up\`.`];
-}
-
 function withHint(error: DevclusterError, lines: readonly (string | undefined)[]): DevclusterError {
   const { kind, code, message, details } = error;
   return new DevclusterError(kind, code, message, { hint: lines.filter(Boolean).join('\n'), details, cause: error });
@@ -100,9 +64,6 @@ export async function withStartAdvice(
   isRoots = process.getuid?.() === 0,
 ): Promise<DevclusterError> {
   const { troubles } = error.details;
-  const steps = await stepsToRunUnchanged(troubles, marathon);
-  // The usual hint says to correct the definition.
-  if (steps.length > 0) return withHint(error, [...steps, troubles.length > 1 ? error.hint : undefined]);
   for (const trouble of troubles) {
     if (trouble.kind !== 'ended') continue;
     if (/variable.* too long for the system/.test(trouble.end)) return withHint(error, [advice.variable, error.hint]);

@@ -37,39 +37,11 @@ it('explains why an app with another user is refused access to its own sandbox',
   expect(await hintFor()).toBeUndefined();
 });
 
-async function hintOf(trouble: object, app: object = {}): Promise<string | undefined> {
+async function hintOf(trouble: object): Promise<string | undefined> {
   const details = { troubles: [{ app: '/a', lines: [], ...trouble }] };
   const failed = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { hint: 'Mend it.', details });
-  return (await withStartAdvice(failed as Failure, { app: async () => app as AppInfo }, 'docker')).hint;
+  return (await withStartAdvice(failed as Failure, { app: async () => ({}) as AppInfo }, 'docker')).hint;
 }
-
-it.each([
-  ['dcos', 'exited with 125', ['docker: Error response from daemon: network dcos not found.']],
-  ['a_b.c', 'failed to set up container networking: network a_b.c not found', []],
-  ['dcos', 'unable to find network with name or ID dcos: network not found', []],
-])('says how to create the network %s after "%s"', async (name, end, lines) => {
-  expect(await hintOf({ kind: 'ended', end, lines })).toBe(
-    `Docker has no network ${name}. After \`docker network create ${name}\`, the definition runs unchanged.`,
-  );
-});
-
-it("takes no app's own words for Docker's", async () => {
-  expect(await hintOf({ kind: 'ended', end: 'exited with 1', lines: ['network main not found'] })).toBe('Mend it.');
-});
-
-it.each([
-  [{ requirePorts: true, portDefinitions: [{ port: 31310 }] }, '31310'],
-  [{ container: { portMappings: [{ hostPort: 31310 }, { hostPort: 0 }, { hostPort: 32000 }] } }, '31310, 32000'],
-  [{}, '31310'],
-])('names the setting for the fixed ports of %j', async (app, ports) => {
-  expect(await hintOf({ kind: 'unplaced', tooLarge: 'needs port 31310, nodes have only 1-2 for tasks' }, app)).toBe(
-    `To run the definition unchanged, add \`network: { fixedPorts: [${ports}] }\` to devcluster.yml and run \`devcluster up\`.`,
-  );
-});
-
-it('recommends no port that Mesos does not offer by default', async () => {
-  expect(await hintOf({ kind: 'unplaced', tooLarge: 'needs port 8080, nodes have only 1-2' })).toBe('Mend it.');
-});
 
 it('says that a secret that is too long for a variable can be a file', async () => {
   const end = 'Failed to launch container: the variable CERTS is too long for the system: it has 196 KB';

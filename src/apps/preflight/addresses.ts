@@ -1,0 +1,142 @@
+/** Checks that the addresses in an app's variables and command lead to something in the cluster. */
+import { isIPv4 } from 'node:net';
+import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
+import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
+import { createFinding, describeFix, patch, setting } from './findings.ts';
+import { dcosPlatform } from './roles.ts';
+import { balancerId, balancerSetting, servicesOf } from './routing.ts';
+import { createServiceFinder, indexTaskNames } from './service-names.ts';
+import type { Finding, LocalCluster, Workload } from './types.ts';
+import { appOf, podContainersOf } from './workloads.ts';
+
+/** What names can lead to. */
+interface Directory {
+  config: LocalCluster['config'];
+  /** The names and addresses that work without further settings. */
+  served: ReadonlySet<string>;
+  tasks: ReadonlyMap<string, Workload>;
+  vipHosts: ReadonlySet<string>;
+  virtualHosts: ReadonlySet<string>;
+  findService: (name: string) => string | undefined;
+}
+
+type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample'> & { remedy?: string };
+
+/** @param all these workloads, and the others that the cluster runs */
+export function checkAddresses(
+  workloads: readonly Workload[],
+  all: readonly Workload[],
+  vips: readonly Vip[],
+  { config, plan }: LocalCluster,
+): Finding[] {
+  const { domain, aliases = {} } = config.network;
+  const services = ['leader', 'master', 'slave', 'marathon'].map((name) => `${name}.${domain}`);
+  const nodes = (plan?.nodes ?? []).flatMap(({ name, site }) => [name, site.address]);
+  const directory: Directory = {
+    config,
+    served: new Set([...services, ...nodes, ...Object.keys(aliases).map((name) => name.toLowerCase())]),
+    tasks: indexTaskNames(all),
+    vipHosts: new Set(vips.map(({ host }) => host).filter((host) => host.endsWith(dcosDomain))),
+    virtualHosts: new Set(all.flatMap(servicesOf).flatMap(({ virtualHosts }) => virtualHosts)),
+    findService: createServiceFinder(all),
+  };
+  return workloads.flatMap((workload) =>
+    listAddresses(workload).flatMap(({ field, ...address }) => {
+      const verdict = judgeAddress(address, { workload, field }, directory);
+      return verdict ? [createFinding(workload, { kind: 'address', field, ...verdict })] : [];
+    }),
+  );
+}
+
+function listAddresses(workload: Workload): (Address & { field: string })[] {
+  const app = appOf(workload);
+  const inText = (field: string, text = '') => findAddresses(text).map((address) => ({ ...address, field }));
+  const inVariables = (path: string, env: Readonly<Record<string, unknown>> = {}) =>
+    Object.keys(env).flatMap((name) =>
+      findAddressesInVariable(name, env).map((address) => ({ ...address, field: `${path}.${name}` })),
+    );
+  const ownHosts = (app?.container?.docker?.parameters ?? [])
+    .filter(({ key }) => key === 'add-host' || key === 'hostname')
+    .map(({ value }) => value.toLowerCase().split(/[:=]/)[0]);
+  return [
+    ...inVariables(app ? 'env' : 'environment', workload.spec.env),
+    ...inText('cmd', app?.cmd),
+    ...inText('args', app?.args.join(' ')),
+    ...podContainersOf(workload).flatMap(({ path, environment, exec }) => [
+      ...inVariables(`${path}environment`, environment),
+      ...inText(
+        `${path}exec`,
+        Object.values(exec?.command ?? {})
+          .flat()
+          .join(' '),
+      ),
+    ]),
+  ].filter(({ host }) => !ownHosts.includes(host));
+}
+
+/** Loopback, wildcard and multicast addresses, netmasks, and the names of this machine. */
+const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docker\.internal$/;
+
+const dcosTaskName = /^([^.]+)\.marathon\.(?:autoip|agentip|containerip)\.dcos\.thisdcos\.directory$/;
+
+interface Use {
+  workload: Workload;
+  field: string;
+}
+
+function judgeAddress(address: Address, use: Use, directory: Directory): Verdict | undefined {
+  const { host, isCertain } = address;
+  const { config, tasks } = directory;
+  if (localHost.test(host) || directory.served.has(host)) return undefined;
+  if (host.endsWith(`.${config.network.domain}`)) return judgeMesosName(address, use, directory);
+  if (directory.vipHosts.has(host) || tasks.has(dcosTaskName.exec(host)?.[1] ?? '') || /^zk-\d\.zk$/.test(host))
+    return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
+  const leadsOut = `${host} leads out of the cluster, perhaps to production`;
+  if (directory.virtualHosts.has(host)) return { problem: leadsOut, fix: alias(host, balancerId) };
+  const serviceName = serviceNameIn(host);
+  if (serviceName === undefined) return redirectByHand(host, leadsOut, use);
+  const target = directory.findService(serviceName);
+  if (target !== undefined) return { problem: `nothing serves ${host}`, fix: alias(host, target) };
+  // In a named network, Docker resolves the short names of other containers, such as those of a Compose project.
+  const mayBeContainer = !host.includes('.') && use.workload.spec.networks.some(({ mode }) => mode === 'container');
+  return isCertain && !mayBeContainer ? redirectByHand(host, `nothing serves ${host}`, use) : undefined;
+}
+
+/** The part of a name for service discovery that names the service; undefined for other hosts. */
+function serviceNameIn(host: string): string | undefined {
+  if (!host.includes('.')) return host;
+  const patterns = [/^(.+)\.service(?:\.[\w-]+)?\.consul$/, /^(.+)\.marathon\..*\.directory$/, /^(.+)\.l4lb\./];
+  const name = patterns.map((pattern) => pattern.exec(host)?.[1]).find((found) => found !== undefined);
+  return name ?? (/\.(consul|thisdcos\.directory)$/.test(host) ? host : undefined);
+}
+
+function judgeMesosName({ host, port }: Address, use: Use, directory: Directory): Verdict | undefined {
+  const { config, tasks } = directory;
+  const [, name = '', viaAgent] =
+    /^(.+)\.marathon(\.slave)?$/.exec(host.slice(0, -config.network.domain.length - 1)) ?? [];
+  const target = tasks.get(name);
+  const problem = `nothing serves ${host}`;
+  if (!target) {
+    if (/^marathon-lb(-internal)?$/.test(name))
+      return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
+    // The samples and the catalog's entries are deployed after the check.
+    if (/[.-]samples$/.test(name) ? config.samples : /[.-]catalog$/.test(name) && config.catalog.length > 0)
+      return undefined;
+    return redirectByHand(host, `no app that is deployed has the name ${host}`, use);
+  }
+  const ports = listLabelledPorts(target.spec);
+  if (port === undefined || viaAgent || ports.some(({ taskPort }) => taskPort === port)) return undefined;
+  const mismatch = `${host} leads to the task itself, but ${port} is its port on`;
+  if (servicesOf(target).some((service) => service.port === port))
+    return { problem: `${mismatch} the load balancer`, fix: alias(host, balancerId) };
+  if (!ports.some(({ hostPort }) => hostPort === port)) return undefined;
+  return { problem: `${mismatch} its node`, fix: alias(host, `${name}.marathon.slave.${config.network.domain}`) };
+}
+
+const alias = (host: string, target: string) => setting(['network', 'aliases', host], target);
+
+/** Only the user knows what should stand in for the host, so the fix is an example. */
+function redirectByHand(host: string, problem: string, { workload, field }: Use): Verdict {
+  const fix = isIPv4(host) ? patch({ set: { [field]: 'APP.marathon.mesos' } }) : alias(host, '/APP');
+  return { problem, fix, isExample: true, remedy: `To keep it in the cluster: ${describeFix(fix, workload.id)}` };
+}

@@ -1,0 +1,98 @@
+import { acceptsValue } from '../../protocols/marathon/constraint-values.ts';
+import { findPatternProblem } from '../../protocols/marathon/patterns/match.ts';
+import type { Constraint } from '../../protocols/marathon/types.ts';
+import { attributeFault } from '../../protocols/mesos/attributes.ts';
+import { limitInstances } from './demand.ts';
+import { createFinding, describeFix, itemPath, patch } from './findings.ts';
+import type { AgentNode } from './nodes.ts';
+import { guessMatches } from './sample-values.ts';
+import type { Finding, Fix, Workload } from './types.ts';
+import { appOf } from './workloads.ts';
+
+/**
+ * Finds the constraints that no node satisfies, or too few for all instances.
+ * @returns `eligible` has the nodes that satisfy the other constraints
+ */
+export function checkConstraints(
+  workload: Workload,
+  nodes: readonly AgentNode[],
+): { findings: Finding[]; eligible: readonly AgentNode[] } {
+  const findings: Finding[] = [];
+  let eligible = nodes;
+  const satisfiable = workload.spec.constraints.filter((constraint) => {
+    const matching = eligible.filter((node) => acceptsValue(constraint, node.fields.get(constraint[0])));
+    if (matching.length > 0) eligible = matching;
+    else findings.push(reportUnsatisfied(workload, constraint, nodes));
+    return matching.length > 0;
+  });
+  const { instances } = workload.spec;
+  const [tightest] = satisfiable
+    .map((constraint) => ({ constraint, most: countInstancesAllowed(constraint, eligible, instances) }))
+    .filter(({ most }) => most < instances)
+    .sort((a, b) => a.most - b.most);
+  if (tightest) {
+    const { constraint, most } = tightest;
+    const field = pathOf(workload, constraint);
+    const problem = `\`${constraint.join(' ')}\` allows only ${most} of its ${instances} instances on these nodes`;
+    const edits = constraint[1] === 'GROUP_BY' || most < 1 ? { remove: [field] } : limitInstances(workload, most);
+    findings.push(
+      createFinding(workload, { kind: 'constraint', field, problem, fix: patch(edits), blocks: 'placement' }),
+    );
+  }
+  return { findings, eligible };
+}
+
+/** Finds regular expressions that don't mean here what they mean to upstream Marathon, which uses Java's. */
+export function checkPatterns(workload: Workload): Finding[] {
+  return workload.spec.constraints.flatMap((constraint) => {
+    const [, operator, pattern = ''] = constraint;
+    const found = operator.endsWith('LIKE') ? findPatternProblem(pattern) : undefined;
+    if (!found) return [];
+    const problem = `its pattern ${found.reason}`;
+    return [createFinding(workload, { kind: 'constraint', field: pathOf(workload, constraint), problem })];
+  });
+}
+
+function pathOf(workload: Workload, constraint: Constraint): string {
+  if (!appOf(workload)) return itemPath('scheduling.placement.constraints', `fieldName=${constraint[0]}`);
+  const [field, operator] = constraint;
+  const alike = workload.spec.constraints.filter((other) => other[0] === field && other[1] === operator);
+  return itemPath('constraints', constraint.slice(0, alike.length > 1 ? 3 : 2).join(':'));
+}
+
+function countInstancesAllowed([field, operator, value]: Constraint, nodes: readonly AgentNode[], instances: number) {
+  const groups = new Set(nodes.map(({ fields }) => fields.get(field))).size;
+  const number = Number(value);
+  if (operator === 'UNIQUE') return groups;
+  if (operator === 'MAX_PER') return groups * number;
+  // Marathon keeps the shares of missing groups free.
+  if (operator === 'GROUP_BY' && number > groups)
+    return groups * Math.floor(instances / number) + Math.min(groups, instances % number);
+  return instances;
+}
+
+function reportUnsatisfied(workload: Workload, constraint: Constraint, nodes: readonly AgentNode[]): Finding {
+  const [name] = constraint;
+  const field = pathOf(workload, constraint);
+  const problem = `no node satisfies \`${constraint.join(' ')}\``;
+  const details = { kind: 'constraint', field, problem, blocks: 'placement' } as const;
+  const removal = patch({ remove: [field] });
+  const isAttribute = /^[\w./-]+$/.test(name) && name !== 'hostname' && name !== 'node';
+  if (!isAttribute) return createFinding(workload, { ...details, fix: removal });
+  const isNew = !nodes.some(({ fields }) => fields.has(name));
+  const fix = (isNew && proposeAttribute(constraint, nodes.length)) || removal;
+  const remedy =
+    fix === removal
+      ? `${describeFix(removal, workload.id)} Or give a node such an attribute under \`nodes[].attributes\`.`
+      : `Give nodes the attribute ${name} under \`nodes[].attributes\` in devcluster.yml, and run \`devcluster up\`.`;
+  return createFinding(workload, { ...details, fix, remedy });
+}
+
+function proposeAttribute(constraint: Constraint, nodeCount: number): Fix | undefined {
+  const [name, operator, value = ''] = constraint;
+  if (value === '' || !['LIKE', 'IS', 'CLUSTER'].includes(operator)) return { type: 'attribute', name, values: [] };
+  const values = (operator === 'LIKE' ? guessMatches(value, nodeCount) : [value]).filter(
+    (each) => /^[^;\s]+$/.test(each) && !attributeFault(each) && acceptsValue(constraint, each),
+  );
+  return values.length > 0 ? { type: 'attribute', name, values } : undefined;
+}

@@ -1,0 +1,46 @@
+/** Creates findings, and puts them into words. */
+import { stringify } from 'yaml';
+import type { Finding, Fix, PatchEdits, Workload } from './types.ts';
+
+type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };
+
+/** Creates a finding. Unless it has a remedy of its own, the remedy describes its fix. */
+export function createFinding({ id, file }: Pick<Workload, 'id' | 'file'>, details: Details): Finding {
+  return { file, app: id, ...details, remedy: details.remedy ?? describeFix(details.fix, id) };
+}
+
+export const setting = (path: readonly string[], value: unknown): Fix => ({ type: 'setting', path, value });
+
+export const patch = (edits: PatchEdits): Fix => ({ type: 'patch', edits });
+
+/** The path of a list's item, with quotes where the selector needs them. */
+export function itemPath(list: string, selector: string): string {
+  return /[[\]"]/.test(selector) ? `${list}[${JSON.stringify(selector)}]` : `${list}[${selector}]`;
+}
+
+export function describeFix(fix: Fix | undefined, app: string): string {
+  if (fix?.type === 'patch') return `Add \`${formatInline({ app, ...fix.edits })}\` to \`patches\` in devcluster.yml.`;
+  if (fix?.type !== 'setting') return 'Correct the definition, or change the field with `patches` in devcluster.yml.';
+  const [key, ...inner] = fix.path;
+  const value = inner.reduceRight((nested, name) => ({ [name]: nested }), fix.value);
+  return `Add \`${key}: ${formatInline(value)}\` to devcluster.yml, and run \`devcluster up\`.`;
+}
+
+/** Formats a value as YAML on one line. */
+export function formatInline(value: unknown): string {
+  const options = { collectionStyle: 'flow', lineWidth: 0, flowCollectionPadding: false, blockQuote: false } as const;
+  return stringify(value, options).trim();
+}
+
+/** One paragraph for each remedy, with a line for each finding that it solves. */
+export function formatFindings(findings: readonly Finding[]): string[] {
+  const lines = new Map<string, Set<string>>();
+  for (const { file, app, field, problem, remedy } of findings)
+    lines.set(remedy, (lines.get(remedy) ?? new Set<string>()).add(`${file}: ${app}: ${field}: ${problem}`));
+  return [...lines].map(([remedy, problems]) => [...problems, remedy].join('\n  '));
+}
+
+/** The fields of a finding that `--json` promises. */
+export function findingToJson({ kind, file, app, field, problem, remedy }: Finding): object {
+  return { kind, file, app, field, problem, remedy };
+}

@@ -1,0 +1,81 @@
+import { presentIn } from '../../config/present.ts';
+import { portsOf, standardPorts } from '../../protocols/components.ts';
+import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
+import { createFinding, describeFix, patch, setting } from './findings.ts';
+import type { AgentNode } from './nodes.ts';
+import type { Finding, LocalCluster, Workload } from './types.ts';
+import { appOf } from './workloads.ts';
+
+/** Finds fixed host ports that nodes don't offer, that a service of the cluster has, or that too many instances need. */
+export function checkHostPorts(
+  workloads: readonly Workload[],
+  cluster: LocalCluster,
+  nodes: readonly AgentNode[],
+): Finding[] {
+  const claims = workloads.flatMap((workload) => listFixedPorts(workload).map((fixed) => ({ ...fixed, workload })));
+  const configured = new Set(cluster.config.network.fixedPorts);
+  const isOffered = (port: number) =>
+    configured.has(port) ||
+    nodes.some(({ taskPorts }) => taskPorts && taskPorts.begin <= port && port <= taskPorts.end);
+  const missing = claims.filter(({ port }) => !isOffered(port));
+  const allPorts = [...new Set([...configured, ...missing.map(({ port }) => port)])].sort((a, b) => a - b);
+  const remedy = describeFix(setting(['network', 'fixedPorts'], allPorts), '');
+  const unoffered = missing.map(({ workload, port, field }) => {
+    const fix = setting(['network', 'fixedPorts'], [port]);
+    const problem = `no node offers the host port ${port}`;
+    return createFinding(workload, { kind: 'port', field, problem, fix, remedy, blocks: 'placement' });
+  });
+  const taken = [...claims, ...workloads.flatMap(listUndeclaredPorts)].flatMap(({ workload, ...claim }) =>
+    checkPortIsFree(workload, claim, cluster),
+  );
+  return [...unoffered, ...taken, ...shareNodes(claims, nodes.filter((node) => node.hasFixedPorts).length)];
+}
+
+type Claim = FixedPort & { workload: Workload };
+
+/** On the host network, a health check's `port` shows where an app listens without having asked Mesos. */
+function listUndeclaredPorts(workload: Workload): Omit<Claim, 'release'>[] {
+  const checks = usesHostNetwork(workload.spec) ? (appOf(workload)?.healthChecks ?? []) : [];
+  return checks.flatMap(({ port }, i) => (port ? [{ workload, port, field: `healthChecks[${i}].port` }] : []));
+}
+
+/** Reports a port on which one of the cluster's own services listens. */
+export function checkPortIsFree(
+  workload: Workload,
+  { port, field, release }: Pick<FixedPort, 'port' | 'field'> & Partial<FixedPort>,
+  { config, plan }: LocalCluster,
+): Finding[] {
+  const numbers = plan?.nodes[0]?.site.ports ?? { ...standardPorts, ...config.ports };
+  const name = presentIn(config)
+    .flatMap(portsOf)
+    .find((each) => numbers[each] === port);
+  if (name === undefined) return [];
+  const details = { kind: 'port', field, problem: `the cluster's ${name} listens on port ${port}` } as const;
+  // Resolvers expect DNS at its standard port.
+  if (name === 'dns') return [createFinding(workload, { ...details, fix: release && patch(release) })];
+  const move = setting(['ports', name], standardPorts[name] + 10_000);
+  const keepFree = setting(['network', 'fixedPorts'], [port]);
+  const remedy = `Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml, and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;
+  return [move, keepFree].map((fix) => createFinding(workload, { ...details, fix, remedy }));
+}
+
+/** Each node has a port once. Every app that names it gets one node, and the remaining nodes go to the first apps. */
+function shareNodes(claims: readonly Claim[], nodeCount: number): Finding[] {
+  const byPort = new Map<number, Claim[]>();
+  for (const claim of claims) byPort.get(claim.port)?.push(claim) ?? byPort.set(claim.port, [claim]);
+  const reported = new Set<Workload>();
+  return [...byPort].flatMap(([port, rivals]) => {
+    const total = rivals.reduce((sum, { workload }) => sum + workload.spec.instances, 0);
+    const problem = `${total} instances need the host port ${port}, but the cluster has it only ${nodeCount} times`;
+    let spare = Math.max(0, nodeCount - rivals.length);
+    return rivals.flatMap(({ workload, field, release }, i) => {
+      const share = i < nodeCount ? Math.min(workload.spec.instances, 1 + spare) : 0;
+      spare -= Math.max(0, share - 1);
+      if (share === workload.spec.instances || (share > 0 && reported.has(workload))) return [];
+      reported.add(workload);
+      const fix = patch(share === 0 ? release : limitInstances(workload, share));
+      return [createFinding(workload, { kind: 'port', field, problem, fix, blocks: 'placement' })];
+    });
+  });
+}

@@ -1,0 +1,104 @@
+/** Finds what older versions of Marathon, or other clusters, accept but the local Marathon 1.11 rejects. */
+import { isObject } from '../../protocols/marathon/definition/json-check.ts';
+import { valueAt } from '../../support/value-at.ts';
+import { fitTypes } from '../definitions/fit-types.ts';
+import type { Json } from '../definitions/map-strings.ts';
+import { itemPath } from './findings.ts';
+import type { PatchEdits, Workload } from './types.ts';
+
+export interface Repair {
+  field: string;
+  problem: string;
+  edits: PatchEdits;
+}
+
+type Written = Workload['written'];
+
+/** Pairs of fields that exclude each other; the first one is removed. */
+const conflicts = [
+  ['uris', 'fetch'],
+  ['container.docker.network', 'networks'],
+  ['ipAddress', 'networks'],
+  ['container.docker.portMappings', 'container.portMappings'],
+  ['ports', 'ipAddress'],
+  ['portDefinitions', 'ipAddress'],
+] as const;
+
+/** Lists the patches that make a definition valid without changing its image, command or health checks. */
+export function findRepairs(app: Written): Repair[] {
+  return [...findConflicts(app), ...findUnsupportedFields(app), ...repairConstraints(app), ...repairTypes(app)];
+}
+
+const read = (app: Written, path: string) => valueAt(app, path.split('.'));
+
+const readList = (app: Written, path: string): readonly unknown[] => [read(app, path) ?? []].flat();
+
+const removal = (field: string, problem: string): Repair => ({ field, problem, edits: { remove: [field] } });
+
+function findConflicts(app: Written): Repair[] {
+  const has = (path: string) => readList(app, path).length > 0;
+  const found = conflicts.filter(([first, second]) => has(first) && has(second));
+  const declared = readList(app, 'portDefinitions').map((port) => valueAt(port, ['port']));
+  const portsDiffer = app.ports && app.portDefinitions && String(app.ports) !== String(declared);
+  return [
+    ...found.map(([first, second]) => removal(first, `Marathon 1.11 rejects it beside ${second}`)),
+    ...(portsDiffer ? [removal('ports', 'Marathon 1.11 rejects ports that differ from portDefinitions')] : []),
+  ];
+}
+
+function findUnsupportedFields(app: Written): Repair[] {
+  const volumes = readList(app, 'container.volumes').filter(isObject);
+  const isResident = volumes.some((volume) => 'persistent' in volume);
+  const isMesos = read(app, 'container.type') === 'MESOS';
+  const rejected = {
+    'container.docker.credential': true,
+    'container.docker.pullConfig': !isMesos,
+    'container.docker.parameters': isMesos && readList(app, 'container.docker.parameters').length > 0,
+    'ipAddress.discovery': read(app, 'container.docker') !== undefined && !isMesos,
+    unreachableStrategy: isResident && app.unreachableStrategy !== 'disabled',
+    upgradeStrategy: isResident && read(app, 'upgradeStrategy.maximumOverCapacity') !== 0,
+    acceptedResourceRoles: String(app.acceptedResourceRoles) === '',
+  };
+  const external = volumes.filter((volume) => 'external' in volume);
+  return [
+    ...Object.entries(rejected)
+      .filter(([path, isRejected]) => isRejected && (read(app, path) ?? undefined) !== undefined)
+      .map(([path]) => removal(path, 'Marathon 1.11 rejects this value for such an app')),
+    ...external.map(({ containerPath }) =>
+      removal(
+        itemPath('container.volumes', `containerPath=${containerPath}`),
+        'there are no external volumes here, so its data lasts only as long as its task',
+      ),
+    ),
+  ];
+}
+
+/** Older versions accepted an operator in lower case, and a value for UNIQUE. */
+function repairConstraints(app: Written): Repair[] {
+  return readList(app, 'constraints').flatMap((constraint, i) => {
+    if (!Array.isArray(constraint) || typeof constraint[1] !== 'string') return [];
+    const operator = constraint[1].toUpperCase();
+    const dropsValue = operator === 'UNIQUE' || (operator === 'GROUP_BY' && constraint[2] === '');
+    const repaired = [constraint[0], operator, ...(dropsValue ? [] : constraint.slice(2))];
+    if (operator === constraint[1] && repaired.length === constraint.length) return [];
+    const problem = `Marathon 1.11 rejects ${JSON.stringify(constraint)}`;
+    const edits = { set: { [itemPath('constraints', constraint.slice(0, 2).join(':'))]: repaired } };
+    return [{ field: `constraints[${i}]`, problem, edits }];
+  });
+}
+
+/** Older versions converted numbers to text, and the reverse. */
+function repairTypes(app: Written): Repair[] {
+  const repairs: Repair[] = [];
+  fitTypes(app as Json, ({ value, wanted, path }) => {
+    const field = path.join('.');
+    const isConvertible = wanted === 'string' ? value !== null : /^(\d+(\.\d+)?|true|false)$/.test(String(value));
+    const converted = isConvertible && (wanted === 'string' ? String(value) : JSON.parse(String(value)));
+    // A password must not be copied into devcluster.yml, even if it is a number.
+    const isExcluded = /^(healthChecks|cmd|args)\b|\.image$|PASS|SECRET|TOKEN|KEY$|PIN$/i.test(field);
+    if (isConvertible && typeof converted === wanted && !isExcluded)
+      repairs.push({ field, problem: `Marathon 1.11 needs a ${wanted} here`, edits: { set: { [field]: converted } } });
+    return value;
+  });
+  return repairs;
+}

@@ -1,0 +1,61 @@
+import { checkAddresses } from './addresses.ts';
+import { checkConstraints, checkPatterns } from './constraints.ts';
+import { checkHostPorts } from './host-ports.ts';
+import { isOverridden, listAgentNodes } from './nodes.ts';
+import { checkDockerParameters, checkPlaceholders, checkPrerequisites } from './prerequisites.ts';
+import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
+import { checkRoles } from './roles.ts';
+import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
+import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts';
+
+export interface PreflightInput {
+  workloads: readonly Workload[];
+  cluster: LocalCluster;
+  /** What the definitions need and the machine lacks. */
+  missing: Prerequisites;
+  /** The cluster's other apps, to which addresses may lead. */
+  peers?: readonly Workload[];
+}
+
+/** Finds everything that keeps definitions from working on the local cluster as they do in production. */
+export function runPreflight({ workloads, cluster, missing, peers = [] }: PreflightInput): Finding[] {
+  const all = [...peers, ...workloads];
+  const active = workloads.filter(({ spec }) => spec.instances > 0);
+  const vips = listVips(all);
+  const hasOwnBalancer = all.some(({ id }) => id === balancerId);
+  const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
+  return [
+    ...workloads.flatMap(checkPlaceholders),
+    ...workloads.flatMap((workload) => checkRoles(workload, cluster)),
+    ...workloads.flatMap(checkPatterns),
+    ...checkPlacement(active, cluster),
+    ...active.flatMap((workload) => checkPrerequisites(workload, missing)),
+    ...(hasEmbeddedAgents ? active.flatMap(checkDockerParameters) : []),
+    ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),
+    ...checkVips(workloads, vips, cluster),
+    ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),
+    ...checkAddresses(active, all, vips, cluster),
+  ];
+}
+
+function usesEmbedded({ config, plan }: LocalCluster, component: 'mesos-agent' | 'mesos-dns'): boolean {
+  const services = (plan?.nodes ?? []).flatMap(({ units }) => units.flatMap((unit) => unit.services));
+  const planned = services.find((each) => each.component === component)?.engine;
+  return (planned ?? config.components[component].engine ?? config.engine) !== 'mesos';
+}
+
+/** Finds the apps for whose instances Marathon will never find nodes. */
+function checkPlacement(workloads: readonly Workload[], cluster: LocalCluster): Finding[] {
+  const nodes = listAgentNodes(cluster);
+  const knowsFields = !isOverridden(cluster.config, 'mesos-agent', 'attributes', 'hostname', 'domain');
+  const knowsResources = !isOverridden(cluster.config, 'mesos-agent', 'resources');
+  const findings: Finding[] = [];
+  const fitting = workloads.filter((workload) => {
+    const constraints = knowsFields ? checkConstraints(workload, nodes) : { findings: [], eligible: nodes };
+    const shortages = knowsResources ? [...checkNodeSize(workload, constraints.eligible), ...checkDisks(workload)] : [];
+    findings.push(...constraints.findings, ...shortages);
+    return shortages.length === 0;
+  });
+  if (!knowsResources) return findings;
+  return [...findings, ...checkClusterSize(fitting, nodes), ...checkHostPorts(workloads, cluster, nodes)];
+}

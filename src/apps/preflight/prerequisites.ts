@@ -1,0 +1,131 @@
+/** Checks what tasks need in order to start: networks, files, secrets, and Docker's parameters. */
+import { findNetworkParameter, findParameterProblems } from '../../protocols/docker-parameters.ts';
+import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import { imagesOf } from '../definitions/definition.ts';
+import { usedSecrets } from '../definitions/secret-references.ts';
+import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
+import type { Finding, Prerequisites, Workload } from './types.ts';
+import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
+
+/** Lists what has to be looked up on the machine before the check. */
+export function listPrerequisites(workloads: readonly Workload[]): Prerequisites {
+  return {
+    dockerNetworks: new Set(workloads.flatMap(listNetworks).map(({ name }) => name)),
+    files: new Set(workloads.flatMap(listUris).flatMap(({ uri }) => localPathOf(uri) ?? [])),
+    secrets: new Set(workloads.flatMap(({ written }) => usedSecrets(written).map(({ source }) => source))),
+  };
+}
+
+export function checkPrerequisites(workload: Workload, missing: Prerequisites): Finding[] {
+  const networks = listNetworks(workload).filter(({ name }) => missing.dockerNetworks.has(name));
+  const secrets = usedSecrets(workload.written).filter(({ source }) => missing.secrets.has(source));
+  return [
+    ...networks.map(({ name, field }) => {
+      const fix = setting(['network', 'dockerNetworks'], [name]);
+      const problem = `Docker has no network ${name}`;
+      return createFinding(workload, { kind: 'network', field, problem, fix, blocks: 'launch' });
+    }),
+    ...listUris(workload).flatMap((uri) => checkUri(workload, uri, missing)),
+    ...secrets.map(({ key, source }) => {
+      const fix = setting(['secrets', source], { env: source.replace(/^\W+/, '').replace(/\W/g, '_').toUpperCase() });
+      const remedy = `${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
+      const problem = `there is no secret '${source}'`;
+      return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });
+    }),
+  ];
+}
+
+function listNetworks(workload: Workload): { name: string; field: string }[] {
+  const parameter = findNetworkParameter(appOf(workload)?.container?.docker?.parameters ?? []);
+  if (parameter !== undefined)
+    return /^(host|bridge|none|default|container:.*)$/.test(parameter)
+      ? []
+      : [{ name: parameter, field: 'container.docker.parameters' }];
+  const field = workload.written.ipAddress ? 'ipAddress.networkName' : 'networks';
+  return workload.spec.networks.flatMap(({ name }) => (name && name !== defaultNetwork ? [{ name, field }] : []));
+}
+
+interface Uri {
+  uri: string;
+  list: string;
+}
+
+function listUris(workload: Workload): Uri[] {
+  const list = Array.isArray(workload.written.uris) && workload.written.uris.length > 0 ? 'uris' : 'fetch';
+  return [
+    ...(appOf(workload)?.fetch ?? []).map(({ uri }) => ({ uri, list })),
+    ...podContainersOf(workload).flatMap(({ path, artifacts = [] }) =>
+      artifacts.map(({ uri }) => ({ uri, list: `${path}artifacts` })),
+    ),
+  ];
+}
+
+function localPathOf(uri: string): string | undefined {
+  return /^(?:file:\/\/(?:localhost)?)?(\/.*)$/i.exec(uri)?.[1];
+}
+
+/** The names under which Marathon's documentation and common setups distribute Docker's credentials. */
+const registryLogin = /(^|\/)(\.dockercfg|\.?docker[\w.-]*\.(tar\.gz|tgz|tar|zip))$/i;
+
+function checkUri(workload: Workload, { uri, list }: Uri, missing: Prerequisites): Finding[] {
+  const path = localPathOf(uri);
+  const isLogin = registryLogin.test(uri) && imagesOf(workload.written).length > 0;
+  // A URI with credentials is left alone, since a patch would repeat them.
+  if (path === undefined ? !isLogin || /[@?]/.test(uri) : !missing.files.has(path)) return [];
+  const field = itemPath(list, list === 'uris' ? uri : `uri=${uri}`);
+  const problem = isLogin ? 'it fetches a registry login from production' : `nodes have no file ${path}`;
+  return [createFinding(workload, { kind: 'uri', field, problem, fix: patch({ remove: [field] }) })];
+}
+
+/** Finds the Docker parameters that the embedded agent rejects or ignores. */
+export function checkDockerParameters(workload: Workload): Finding[] {
+  const parameters = appOf(workload)?.container?.docker?.parameters ?? [];
+  return findParameterProblems(parameters, usesHostNetwork(workload.spec)).map(({ key, effect, reason }) => {
+    const field = itemPath('container.docker.parameters', `key=${key}`);
+    const details = { kind: 'parameter', field, problem: `it is ${effect}: ${reason}` } as const;
+    const fix = patch({ remove: [field] });
+    return createFinding(workload, { ...details, fix, ...(effect === 'rejected' && { blocks: 'launch' }) });
+  });
+}
+
+/** Finds placeholders that a deployment script would have replaced. Only the user knows their values. */
+export function checkPlaceholders(workload: Workload): Finding[] {
+  const fields = [
+    { field: 'id', value: workload.id },
+    { field: 'container.docker.image', value: appOf(workload)?.container?.docker?.image },
+    ...podContainersOf(workload).map(({ path, image }) => ({ field: `${path}image.id`, value: image?.id })),
+  ];
+  return fields.flatMap(({ field, value = '' }) => {
+    const [found] = placeholder.exec(value) ?? [];
+    if (found === undefined) return [];
+    const template = value.replace(new RegExp(placeholder, 'g'), (text) => `{{env.${/[A-Z]\w*/i.exec(text)?.[0]}}}`);
+    const fix = patch({ set: { [field]: template } });
+    return [
+      createFinding(workload, { kind: 'variable', field, problem: `nothing replaces ${found}`, fix, isExample: true }),
+    ];
+  });
+}
+
+/** Finds what gives an app access to this machine. In production it only reaches a server that is meant for that. */
+export function checkHostAccess(workload: Workload): Finding[] {
+  const { spec } = workload;
+  const container = appOf(workload)?.container;
+  const report = (field: string, problem: string, remedy: string) =>
+    createFinding(workload, { kind: 'host-access', field, problem, remedy });
+  const paths = [
+    ...(container?.volumes ?? []).flatMap((each) => ('hostPath' in each && each.mode === 'RW' ? each.hostPath : [])),
+    ...('containers' in spec ? spec.volumes.flatMap((each) => ('host' in each ? each.host : [])) : []),
+  ];
+  const findings = paths
+    .filter((path) => path.startsWith('/'))
+    .map((path) =>
+      report(
+        container ? 'container.volumes' : 'volumes',
+        `it can write to ${path} on Docker's machine`,
+        '`devcluster down` leaves what is written there. A patch can give the volume another path.',
+      ),
+    );
+  if (!container?.docker?.privileged) return findings;
+  const remedy = 'If you do not trust the image, remove the field with a patch.';
+  return [...findings, report('container.docker.privileged', "it runs as root on Docker's machine", remedy)];
+}

@@ -1,0 +1,136 @@
+/** Turns findings into the configuration with which definitions run unchanged. */
+import { withSetting } from '../../config/settings.ts';
+import type { ClusterConfig, NodeConfig, Patch } from '../../config/types.ts';
+import { valueAt } from '../../support/value-at.ts';
+import type { Definitions } from '../definitions/definition.ts';
+import type { Json } from '../definitions/map-strings.ts';
+import { patchDocument } from '../definitions/patches.ts';
+import { createFinding, setting } from './findings.ts';
+import { runPreflight } from './preflight.ts';
+import { checkHostAccess } from './prerequisites.ts';
+import { chooseNodeSize } from './resources.ts';
+import { dcosPlatform } from './roles.ts';
+import { listRegisteredNames } from './service-names.ts';
+import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts';
+import { readWorkloads } from './workloads.ts';
+
+export interface Proposal {
+  /** The findings whose fixes the configuration gets, in the order in which their patches apply. */
+  solved: Finding[];
+  /** Undefined if the nodes stay as they are. */
+  nodes?: { list: readonly NodeConfig[]; apps: string[] } | undefined;
+  /** What the user has to decide, or should know. */
+  unsolved: Finding[];
+}
+
+/** A fix can uncover further findings, but no definition needs nearly this many rounds. */
+const mostRounds = 8;
+
+/**
+ * Checks the definitions, applies the fixes, and repeats that until nothing is left to fix.
+ * @param missing what the machine lacks before the configuration provides anything
+ */
+export function proposeConfig(written: readonly Definitions[], start: LocalCluster, missing: Prerequisites): Proposal {
+  let [definitions, { config }] = [written, start];
+  const solved = new Map<string, Finding>();
+  const check = () => {
+    const { workloads, repairs, invalid } = readWorkloads(definitions);
+    const found = runPreflight({ workloads, cluster: { ...start, config }, missing: stillMissing(missing, config) });
+    return { workloads, findings: [...repairs, ...invalid, ...found] };
+  };
+  for (let round = 0; round < mostRounds; round++) {
+    const { workloads, findings } = check();
+    const fixable = [...findings, ...workloads.flatMap((workload) => anticipate(workload, config))].filter(
+      (finding) => finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding)),
+    );
+    if (fixable.length === 0) break;
+    const chosen = keepFewestInstances(fixable);
+    for (const finding of chosen) solved.set(keyOf(finding), finding);
+    config = { ...chosen.reduce(applySetting, config), nodes: addAttributes(config.nodes, chosen) };
+    definitions = applyPatches(definitions, chosen);
+  }
+  const { workloads } = check();
+  const active = workloads.filter(({ spec }) => spec.instances > 0);
+  const sizes = config.nodes.map((node) => chooseNodeSize(active, node, config.nodes.length));
+  const enlargedFor = sizes.flatMap(({ apps }) => apps);
+  const withAttribute = [...solved.values()].filter(({ fix }) => fix?.type === 'attribute').map(({ app }) => app);
+  config = { ...config, nodes: config.nodes.map((node, i) => ({ ...node, ...sizes[i]?.size })) };
+  const apps = [...new Set([...withAttribute, ...enlargedFor])];
+  return {
+    solved: [...solved.values()],
+    nodes: apps.length > 0 ? { list: config.nodes, apps } : undefined,
+    unsolved: [...check().findings, ...workloads.flatMap(checkHostAccess)],
+  };
+}
+
+const keyOf = ({ app, fix }: Finding) => JSON.stringify([app, fix]);
+
+function stillMissing(missing: Prerequisites, { network, secrets }: ClusterConfig): Prerequisites {
+  const without = (all: ReadonlySet<string>, provided: readonly string[]) =>
+    new Set([...all].filter((name) => !provided.includes(name)));
+  return {
+    files: missing.files,
+    dockerNetworks: without(missing.dockerNetworks, network.dockerNetworks ?? []),
+    secrets: without(missing.secrets, Object.keys(secrets)),
+  };
+}
+
+/** Images may contain addresses that no definition shows. So the names that an app has in production are provided. */
+function anticipate(workload: Workload, { platform, network }: ClusterConfig): Finding[] {
+  const problem = 'other apps may call it by this name';
+  const names = listRegisteredNames(workload).map((name) => `${name}.service.consul`);
+  const fixes = [
+    ...names.flatMap((name) => (network.aliases?.[name] ? [] : [setting(['network', 'aliases', name], workload.id)])),
+    ...(platform !== 'dcos' && workload.spec.networks.some(({ name }) => name === 'dcos') ? [dcosPlatform] : []),
+  ];
+  return fixes.map((fix) => createFinding(workload, { kind: 'address', field: 'id', problem, fix }));
+}
+
+/** A constraint and a fixed port may both limit an app's instances; the lower limit is enough. */
+function keepFewestInstances(findings: readonly Finding[]): Finding[] {
+  const limitOf = ({ fix, kind }: Finding) =>
+    fix?.type === 'patch' && kind !== 'syntax' ? Number(fix.edits.set?.instances) : Number.NaN;
+  const lowest = new Map<string, Finding>();
+  for (const finding of findings) {
+    const other = lowest.get(finding.app);
+    if (limitOf(finding) < (other ? limitOf(other) : Number.POSITIVE_INFINITY)) lowest.set(finding.app, finding);
+  }
+  return findings.filter((finding) => Number.isNaN(limitOf(finding)) || lowest.get(finding.app) === finding);
+}
+
+/** Adds a value to the configuration. Of two values for one name, the first stays. */
+function applySetting(config: ClusterConfig, { fix }: Finding): ClusterConfig {
+  if (fix?.type !== 'setting') return config;
+  const [section = '', key, name] = fix.path;
+  const before = valueAt(config, fix.path);
+  const value = Array.isArray(fix.value) ? [...new Set([before ?? [], fix.value].flat())] : fix.value;
+  if (key === undefined) return withSetting(config, section, value);
+  const inner = name === undefined ? value : { [name]: value, ...(valueAt(config, [section, key]) as object) };
+  return { ...config, [section]: { ...(valueAt(config, [section]) as object), [key]: inner } };
+}
+
+function applyPatches(definitions: readonly Definitions[], findings: readonly Finding[]): Definitions[] {
+  const byFile = new Map<string, Patch[]>(definitions.map(({ source }) => [source, []]));
+  for (const { file, app, fix } of findings) if (fix?.type === 'patch') byFile.get(file)?.push({ app, ...fix.edits });
+  return definitions.map((each) => {
+    const apply = <T>(list: T) => patchDocument(list as Json, byFile.get(each.source) ?? []) as T;
+    return { ...each, apps: apply(each.apps), groups: apply(each.groups) };
+  });
+}
+
+/** Spreads the values that apps ask for over the nodes. Where any value will do, each node gets its own. */
+function addAttributes(nodes: readonly NodeConfig[], findings: readonly Finding[]): NodeConfig[] {
+  const requests = findings.flatMap(({ fix }) => (fix?.type === 'attribute' ? [fix] : []));
+  const attributes = [...new Set(requests.map(({ name }) => name))].map((name) => {
+    const lists = requests.filter((each) => each.name === name && each.values.length > 0).map(({ values }) => values);
+    const values = new Set<string>();
+    for (const list of lists.toSorted((a, b) => a.length - b.length))
+      if (!list.some((value) => values.has(value))) values.add(list[0]!);
+    for (const value of lists.flat()) values.add(value);
+    return { name, values: [...values] };
+  });
+  return nodes.map((node, i) => {
+    const added = attributes.map(({ name, values }) => [name, values[i % values.length] ?? `${name}-${i + 1}`]);
+    return { ...node, attributes: { ...node.attributes, ...Object.fromEntries(added) } };
+  });
+}

@@ -1,0 +1,102 @@
+import { lackOfRoom } from '../troubles/room.ts';
+import {
+  acceptedRolesOf,
+  listFixedPorts,
+  multiplyResources,
+  type Resources,
+  resourceNames,
+  resourcesOf,
+  sumResources,
+} from './demand.ts';
+import { createFinding, itemPath, patch } from './findings.ts';
+import type { AgentNode } from './nodes.ts';
+import { publicRole } from './roles.ts';
+import type { Finding, Workload } from './types.ts';
+import { appOf } from './workloads.ts';
+
+const remedy =
+  'Raise `cpus`, `mem`, `disk` or `gpus` under `nodes` in devcluster.yml, and run `devcluster up`. Nodes may declare more than this machine has.';
+
+const reportShortage = (workload: Workload, field: string, problem: string) =>
+  createFinding(workload, { kind: 'resources', field, problem, remedy, fix: { type: 'size' }, blocks: 'placement' });
+
+/** Finds an app whose instances don't fit on the nodes, even if it has them for itself. */
+export function checkNodeSize(workload: Workload, nodes: readonly AgentNode[]): Finding[] {
+  const demand = resourcesOf(workload);
+  const { roles } = acceptedRolesOf(workload);
+  // With `platform: dcos`, nodes offer their resources once to each role.
+  const factor = roles.includes('*') && roles.includes(publicRole) ? 2 : 1;
+  const sizes = nodes.map(({ resources }) => multiplyResources(resources, factor));
+  const scarce = resourceNames.find((name) => sizes.every((size) => size[name] < demand[name]));
+  const lack = lackOfRoom(demand, sizes);
+  // Marathon keeps other apps off nodes with GPUs, so `init` removes the app's need instead.
+  if (lack && scarce === 'gpus')
+    return [{ ...reportShortage(workload, scarce, `it ${lack}`), fix: appOf(workload) && patch({ remove: ['gpus'] }) }];
+  if (lack) return [reportShortage(workload, scarce ?? 'mem', `it ${lack}`)];
+  const fitting = (size: Resources) =>
+    Math.min(...resourceNames.map((name) => (demand[name] > 0 ? Math.floor(size[name] / demand[name] + 1e-9) : 1e9)));
+  const most = sizes.reduce((sum, size) => sum + fitting(size), 0);
+  const { instances } = workload.spec;
+  if (most >= instances) return [];
+  return [reportShortage(workload, 'instances', `only ${most} of its ${instances} instances fit on the nodes`)];
+}
+
+/** Finds volumes that need a separate disk, which no node has. */
+export function checkDisks(workload: Workload): Finding[] {
+  return (appOf(workload)?.container?.volumes ?? []).flatMap((volume) => {
+    if (!('persistent' in volume) || volume.persistent.type === 'root') return [];
+    const field = `${itemPath('container.volumes', `containerPath=${volume.containerPath}`)}.persistent`;
+    const problem = `no node has a ${volume.persistent.type} disk`;
+    const fix = patch({ set: { [field]: { size: volume.persistent.size } } });
+    return [createFinding(workload, { kind: 'resources', field, problem, fix, blocks: 'placement' })];
+  });
+}
+
+const totalOf = (workload: Workload) => multiplyResources(resourcesOf(workload), workload.spec.instances);
+
+/** Finds apps that together need more than the cluster has. The finding belongs to the last of them. */
+export function checkClusterSize(workloads: readonly Workload[], nodes: readonly AgentNode[]): Finding[] {
+  const capacity = sumResources(nodes.map(({ resources }) => resources));
+  const poolOf = (workload: Workload) => acceptedRolesOf(workload).roles.join() || '*';
+  return ['*', publicRole].flatMap((role) => {
+    const pool = workloads.filter((workload) => poolOf(workload) === role);
+    const total = sumResources(pool.map(totalOf));
+    const scarce = resourceNames.find((name) => total[name] > capacity[name]);
+    const last = scarce && pool.findLast((workload) => resourcesOf(workload)[scarce] > 0);
+    if (!last) return [];
+    const problem = `${pool.length} apps together need ${total[scarce]}, but the cluster has ${capacity[scarce]}`;
+    return [reportShortage(last, scarce, problem)];
+  });
+}
+
+/**
+ * Chooses a size for all nodes. The given size stays if every instance is sure to find a node, in whatever order
+ * Marathon places them. Otherwise each node gets room for all that could land on it, and for one more during upgrades.
+ * @returns the resources that change, and the apps that might not find a node otherwise
+ */
+export function chooseNodeSize(
+  workloads: readonly Workload[],
+  size: Resources,
+  nodeCount: number,
+): { size: Partial<Resources>; apps: string[] } {
+  const isOnePerNode = (workload: Workload) =>
+    listFixedPorts(workload).length > 0 || workload.spec.constraints.some(([, operator]) => operator === 'UNIQUE');
+  const totals = workloads.map(totalOf);
+  const load = sumResources(workloads.map((each) => (isOnePerNode(each) ? resourcesOf(each) : totalOf(each))));
+  const tight = resourceNames.filter((name) => name !== 'gpus' && load[name] > size[name]);
+  const findsNode = (workload: Workload) => {
+    const demand = resourcesOf(workload);
+    // A node is too full for this app once the others take more than what the app leaves of any one resource.
+    const nodesFilledBy = (total: Resources) =>
+      Math.max(0, ...tight.map((name) => total[name] / Math.max(1e-9, size[name] - demand[name])));
+    const choices = isOnePerNode(workload) || workload.spec.constraints.length > 0 ? 1 : nodeCount;
+    return totals.reduce((sum, total) => sum + nodesFilledBy(total), 0) <= choices;
+  };
+  const apps = workloads.filter((workload) => !findsNode(workload)).map(({ id }) => id);
+  const steps = { cpus: 1, mem: 1024, disk: 1000, gpus: 1 };
+  const enlarge = (name: keyof Resources) => {
+    const largest = workloads.reduce((most, workload) => Math.max(most, resourcesOf(workload)[name]), 0);
+    return Math.ceil((load[name] + largest) / steps[name]) * steps[name];
+  };
+  return { apps, size: Object.fromEntries(apps.length > 0 ? tight.map((name) => [name, enlarge(name)]) : []) };
+}

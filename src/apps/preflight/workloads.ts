@@ -1,0 +1,80 @@
+/** Reads definitions as Marathon would, so that the checks see one form of each field. */
+import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
+import { explainErrors } from '../../protocols/marathon/definition/explain.ts';
+import { parentOf } from '../../protocols/marathon/definition/path-id.ts';
+import type { Problem } from '../../protocols/marathon/definition/problem.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import { complete } from '../definitions/mistakes.ts';
+import { patchApp } from '../definitions/patches.ts';
+import { createFinding, patch } from './findings.ts';
+import { findRepairs } from './legacy-syntax.ts';
+import type { Finding, Workload } from './types.ts';
+
+/** Stands for the cluster's own network, which apps get if they name none. */
+export const defaultNetwork = '(default)';
+
+const anyRole = 'marathon';
+const features = new Set(['secrets', 'gpu_resources', 'task_killing', 'vips']);
+const modelConfig = { ...defaultModelConfig, features, mesosRole: anyRole, defaultNetworkName: defaultNetwork };
+
+/** `${NAME}`, `$NAME`, `%NAME%`, `<NAME>` and `__NAME__`, which a deployment script replaces. */
+export const placeholder = /\$\{[^}]{1,100}\}|\$[A-Za-z_]\w*|%\w+%|<[\w-]+>|\b__[A-Z]\w*__/;
+
+/**
+ * Completes all apps and pods. Those with legacy syntax are repaired first, so that their other problems show too.
+ * @returns `invalid` has what no patch repairs; such apps are left out of `workloads`
+ */
+export function readWorkloads(definitions: readonly Definitions[]): {
+  workloads: Workload[];
+  repairs: Finding[];
+  invalid: Finding[];
+} {
+  const [workloads, repairs, invalid]: [Workload[], Finding[], Finding[]] = [[], [], []];
+  // Of two definitions with one id, the later one is deployed.
+  const apps = definitions.flatMap((each) => allApps(each).map((app) => ({ ...app, file: each.source })));
+  for (const { id, file, definition } of new Map(apps.map((app) => [app.id, app])).values()) {
+    let written: Workload['written'] = definition;
+    let result = completeLeniently(written, id);
+    if (!result.ok) {
+      const found = findRepairs(written);
+      for (const { edits, ...details } of found)
+        repairs.push(createFinding({ id, file }, { kind: 'syntax', ...details, fix: patch(edits) }));
+      const patches = found.map(({ edits }) => ({ app: '*', ...edits }));
+      written = patchApp(written, id, patches);
+      result = completeLeniently(written, id);
+    }
+    if (result.ok) workloads.push({ id, file, written, spec: result.value });
+    else invalid.push(...describeProblem(result.problem, { id, file, written }));
+  }
+  return { workloads, repairs, invalid };
+}
+
+/** Ignores roles and placeholders in the id, which other checks report. */
+function completeLeniently({ role: _role, acceptedResourceRoles, ...app }: Workload['written'], writtenId: string) {
+  const id = writtenId.replace(new RegExp(placeholder, 'g'), 'x');
+  const roles = String(acceptedResourceRoles) === '' ? { acceptedResourceRoles } : {};
+  const { placement } = (app.scheduling ?? {}) as { placement?: object };
+  const scheduling = placement && { ...app.scheduling!, placement: { ...placement, acceptedResourceRoles: undefined } };
+  const context = { base: parentOf(id), roles: { default: anyRole, valid: [anyRole] }, now: '' };
+  return complete({ ...app, ...roles, ...(scheduling && { scheduling }), id }, id, modelConfig, context);
+}
+
+function describeProblem({ body }: Problem, app: Omit<Workload, 'spec'>): Finding[] {
+  const errors = Array.isArray(body.details) ? body.details : [{ path: '/', errors: [body.message] }];
+  return explainErrors(errors, app.written).map(({ path, errors: messages }) =>
+    createFinding(app, { kind: 'syntax', field: path, problem: `Marathon 1.11 rejects it: ${messages.join('; ')}` }),
+  );
+}
+
+/** The completed definition of an app; undefined for a pod. */
+export function appOf({ spec }: Workload): AppDefinition | undefined {
+  return 'containers' in spec ? undefined : spec;
+}
+
+/** The containers of a pod with their paths, which end with a dot; none for an app. */
+export function podContainersOf({ spec }: Workload) {
+  return 'containers' in spec
+    ? spec.containers.map((each) => ({ ...each, path: `containers[name=${each.name}].` }))
+    : [];
+}

@@ -1,0 +1,88 @@
+/** Gathers what the preflight check needs to know about a running cluster and this machine. */
+import { existsSync } from 'node:fs';
+import { definitionOf } from '../../apps/definitions/answers.ts';
+import type { Definitions } from '../../apps/definitions/definition.ts';
+import { runPreflight } from '../../apps/preflight/preflight.ts';
+import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
+import type { Finding, Prerequisites, Workload } from '../../apps/preflight/types.ts';
+import { readWorkloads } from '../../apps/preflight/workloads.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import type { OperationContext } from '../context.ts';
+import type { Destination } from '../destination.ts';
+import { secretStore } from '../secrets.ts';
+
+type Cluster = NonNullable<Destination['cluster']>;
+
+/** Checks definitions against the local cluster. A target has no findings. */
+export async function findProblems(
+  context: OperationContext,
+  { cluster, marathon }: Destination,
+  definitions: readonly Definitions[],
+): Promise<Finding[]> {
+  if (!cluster) return [];
+  const { workloads, repairs } = readWorkloads(definitions);
+  const input = await createInput(context, cluster, workloads);
+  const findings = runPreflight(input);
+  // Only names depend on the cluster's other apps, and most definitions have no finding about a name.
+  if (!findings.some(({ kind }) => kind === 'address' || kind === 'balancer')) return [...repairs, ...findings];
+  const ids = new Set(workloads.map(({ id }) => id));
+  const peers = (await fetchWorkloads(marathon).catch(() => [])).filter(({ id }) => !ids.has(id));
+  return [...repairs, ...runPreflight({ ...input, peers })];
+}
+
+/**
+ * Checks apps as Marathon has them now, to tell why their deployment doesn't proceed.
+ * @param roots the apps and groups of the deployment
+ * @param siblings those that the same command has deployed before, which need their share of the nodes
+ */
+export async function findDeploymentProblems(
+  context: OperationContext,
+  { cluster, marathon }: Destination,
+  roots: readonly string[],
+  siblings: readonly string[],
+): Promise<Finding[]> {
+  if (!cluster) return [];
+  const isIn = (ids: readonly string[], id: string) => ids.some((root) => isWithin(id, root));
+  const all = await fetchWorkloads(marathon);
+  const earlier = all.filter(({ id }) => isIn(siblings, id) && !isIn(roots, id));
+  const input = await createInput(context, cluster, [...earlier, ...all.filter(({ id }) => isIn(roots, id))]);
+  return runPreflight(input).filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
+}
+
+async function fetchWorkloads(marathon: MarathonClient): Promise<Workload[]> {
+  const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
+  return readWorkloads([{ source: 'Marathon', apps: [...apps, ...pods].map(definitionOf), groups: [] }]).workloads;
+}
+
+async function createInput(context: OperationContext, cluster: Cluster, workloads: readonly Workload[]) {
+  const { record, plan } = cluster;
+  const missing = await findMissing(context, cluster, listPrerequisites(workloads));
+  return { workloads, missing, cluster: { config: record.config, plan, isRoot: process.getuid?.() === 0 } };
+}
+
+async function findMissing(
+  context: OperationContext,
+  { record, runtime, plan }: Cluster,
+  needed: Prerequisites,
+): Promise<Prerequisites> {
+  const lacking = async (names: ReadonlySet<string>, exists: (name: string) => boolean | Promise<boolean>) => {
+    const present = await Promise.all([...names].map(exists));
+    return new Set([...names].filter((_, i) => !present[i]));
+  };
+  // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
+  const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(() => true) ?? true;
+  const hasSecret = (name: string) =>
+    secretStore(context, record.name)
+      .has(name)
+      .catch(() => true);
+  // Nodes in Docker have none of this machine's files.
+  const hasFile = (path: string) =>
+    plan.runtime === 'process' ? existsSync(path) : path.startsWith(`${record.site?.samplesDir}/`);
+  const [dockerNetworks, secrets, files] = await Promise.all([
+    lacking(needed.dockerNetworks, hasNetwork),
+    lacking(needed.secrets, hasSecret),
+    lacking(needed.files, hasFile),
+  ]);
+  return { dockerNetworks, secrets, files };
+}
