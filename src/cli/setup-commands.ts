@@ -16,9 +16,17 @@ export const setupCommands = [
     name: 'init',
     group: 'setup',
     summary: 'write a commented devcluster.yml',
-    options: settingOptions('init'),
-    details: 'On a terminal it asks for whatever no option sets; --yes replaces an existing file.',
-    examples: ['devcluster init', 'devcluster init -c shop --nodes 3 --runtime process --no-samples'],
+    options: [
+      { flags: '--from <path...>', summary: 'fit the cluster to these Marathon definitions', type: 'list' },
+      ...settingOptions('init'),
+    ],
+    details:
+      "On a terminal it asks for whatever no option sets; --yes replaces an existing file. With --from it asks nothing else, writes the settings and patches that the definitions need, and prints what it can't solve. If an existing file stays, it prints what to add.",
+    examples: [
+      'devcluster init',
+      'devcluster init --from marathon/',
+      'devcluster init -c shop --nodes 3 --runtime process --no-samples',
+    ],
   },
   {
     name: 'doctor',

@@ -1,6 +1,6 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
@@ -35,5 +35,35 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     await terminal.sees('logs /job -f');
     expect(await terminal.ended).toBe(0);
     expect((await place.run('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
+  });
+});
+
+describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('onboarding beside definitions', () => {
+  const prepare = async () => {
+    const workplace = await createWorkplace({ env: { DEVCLUSTER_NODES: '1', DEVCLUSTER_SAMPLES: 'false' } });
+    onTestFinished(() => workplace.close());
+    await mkdir(join(workplace.folder, 'marathon'));
+    const app = { id: '/billing', cmd: 'exec sleep 1000', cpus: 0.1, mem: 16, acceptedResourceRoles: ['slave_public'] };
+    await writeFile(join(workplace.folder, 'marathon', 'billing.json'), JSON.stringify(app));
+    return workplace;
+  };
+  const listApps = async (workplace: Workplace) =>
+    (await workplace.query<{ id: string }[]>('apps')).map(({ id }) => id);
+
+  it('runs them if the user agrees, which is not the default', async () => {
+    const workplace = await prepare();
+    const { folder: cwd, environment: env } = workplace;
+    const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd, env });
+    await terminal.sees('(y/N)');
+    terminal.type('y\r');
+    expect(await terminal.ended).toBe(0);
+    expect(await readFile(join(cwd, 'devcluster.yml'), 'utf8')).toContain('platform: dcos # for /billing');
+    expect(await listApps(workplace)).toEqual(['/billing']);
+  });
+
+  it("doesn't run them with --yes", async () => {
+    const workplace = await prepare();
+    await workplace.json('onboard', '--yes');
+    expect(await listApps(workplace)).toEqual(['/hello']);
   });
 });

@@ -12,12 +12,13 @@ import { ask, canAsk, confirm } from '../terminal/ask.ts';
 /** `init`: writes a commented devcluster.yml. On a terminal, it asks for what the options leave open. */
 export async function run(context: Context<'init'>): Promise<void> {
   const file = join(context.cwd, 'devcluster.yml');
-  if (existsSync(file) && !context.globals.yes) {
-    if (!canAsk(context))
-      throw new DevclusterError('conflict', 'FILE_EXISTS', 'This folder already has a devcluster.yml', {
-        hint: 'Edit it, or replace it with --yes.',
-      });
-    await confirm(context, 'This folder already has a devcluster.yml. Replace it?');
+  const { from } = context.options;
+  try {
+    await confirmReplacement(context, file);
+  } catch (error) {
+    if (from && error instanceof DevclusterError && error.code !== 'INTERRUPTED')
+      await (await import('../init-from.ts')).printAdditions(context, file, from);
+    throw error;
   }
   const answers = await findAnswers(context);
   if (!clusterNamePattern.test(answers.name))
@@ -26,8 +27,18 @@ export async function run(context: Context<'init'>): Promise<void> {
     });
   if (answers.nodes < 1 || answers.nodes > maxNodes)
     throw new DevclusterError('usage', 'USAGE', `A cluster has 1 to ${maxNodes} nodes, not ${answers.nodes}`);
+  if (from) return (await import('../init-from.ts')).writeConfigFor(context, file, from, answers);
   await writeFile(file, initFile(answers));
   context.output.result({ file, ...answers }, 'Wrote devcluster.yml. Next: devcluster up');
+}
+
+async function confirmReplacement(context: Context<'init'>, file: string): Promise<void> {
+  if (!existsSync(file) || context.globals.yes) return;
+  if (!canAsk(context))
+    throw new DevclusterError('conflict', 'FILE_EXISTS', 'This folder already has a devcluster.yml', {
+      hint: 'Edit it, or replace it with --yes.',
+    });
+  await confirm(context, 'This folder already has a devcluster.yml. Replace it?');
 }
 
 async function findAnswers(context: Context<'init'>): Promise<InitAnswers> {
@@ -39,7 +50,7 @@ async function findAnswers(context: Context<'init'>): Promise<InitAnswers> {
     engine: options.engine ?? settings.engine.default,
     samples: options.samples ?? settings.samples.default,
   };
-  const silent = Object.keys(settingValues('init', options)).length > 0;
+  const silent = options.from !== undefined || Object.keys(settingValues('init', options)).length > 0;
   if (silent || context.globals.yes || !canAsk(context)) return answers;
   return ask(async (prompts, on) => ({
     name: await prompts.input(

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { projectNames } from '../../apps/definitions/files.ts';
+import { allApps, toDefinitions } from '../../apps/definitions/definition.ts';
+import { projectNames, readDefinitionFiles } from '../../apps/definitions/files.ts';
 import { secretIn } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
@@ -20,7 +21,7 @@ interface StepReport {
   result?: unknown;
 }
 
-/** Another command, run without options. */
+/** Another command. */
 interface Step<Arguments> {
   run: (context: CommandContext<Record<never, never>, Arguments>) => Promise<number> | Promise<void>;
 }
@@ -40,9 +41,9 @@ const firstApp = {
 export async function run(context: Context<'onboard'>): Promise<number> {
   const reports: StepReport[] = [];
   const heading = (text: string) => context.progress.note(`\n${context.output.style.bold(text)}`);
-  const step = async <Arguments>(name: string, command: Step<Arguments>, given: Arguments) => {
+  const step = async <Arguments>(name: string, command: Step<Arguments>, given: Arguments, options = {}) => {
     const { output, texts, documents } = collect(context.output);
-    const work = async () => (await command.run({ ...context, arguments: given, options: {}, output })) ?? 0;
+    const work = async () => (await command.run({ ...context, arguments: given, options, output })) ?? 0;
     const code = await work().catch(async (error: unknown) => {
       if (!(error instanceof DevclusterError && error.code === 'SECRET_MISSING' && canAsk(context))) throw error;
       await askForSecrets(context, (error.details as { secrets: string[] }).secrets);
@@ -59,11 +60,12 @@ export async function run(context: Context<'onboard'>): Promise<number> {
 
   heading('2. Configuration');
   const configuration = await findFile(configSources(context));
+  const from = configuration ? undefined : await offerDefinitions(context);
   if (configuration) {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
-  } else if (await agree(context, 'Write a devcluster.yml into this folder?')) {
-    await step('init', await import('./init.ts'), {});
+  } else if (from || (await agree(context, 'Write a devcluster.yml into this folder?'))) {
+    await step('init', await import('./init.ts'), {}, { from });
   } else reports.push({ step: 'init', state: 'skipped' });
 
   if (context.options.images === true) {
@@ -76,6 +78,8 @@ export async function run(context: Context<'onboard'>): Promise<number> {
   const down = await step('up', await import('./up.ts'), {});
   if (down !== 0) return end(context, reports, down);
   if (canAsk(context)) await askForSecrets(context);
+
+  if (from) return end(context, [...reports, { step: 'deploy', state: 'skipped' }], 0);
 
   heading('4. First app');
   const hasApp = () => projectNames.some((name) => existsSync(join(context.cwd, name)));
@@ -111,6 +115,27 @@ async function appOf(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
   return ids.find((id) => !id.startsWith('/samples/')) ?? ids[0];
+}
+
+/** The folders in which projects usually keep their definitions. */
+const definitionFolders = ['.', 'marathon', 'dcos', 'apps', 'deploy', 'deployment'];
+
+/**
+ * Offers to fit the cluster to the folder's definitions. They may be those of production, so only a person can agree.
+ * @returns the paths for `init --from`
+ */
+async function offerDefinitions(context: Context<'onboard'>): Promise<string[] | undefined> {
+  if (context.globals.yes || !canAsk(context)) return undefined;
+  for (const folder of definitionFolders) {
+    const apps = await readDefinitionFiles([join(context.cwd, folder)])
+      .then((files) => files.flatMap(({ path, document }) => allApps(toDefinitions(path, document))))
+      .catch(() => []);
+    if (apps.length === 0) continue;
+    const where = folder === '.' ? 'This folder' : `The folder ${folder}`;
+    const message = `${where} has Marathon definitions. Fit the cluster to them, and run them on this machine?`;
+    return (await ask((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;
+  }
+  return undefined;
 }
 
 /** Asks for consent, which scripts and --yes give automatically. */

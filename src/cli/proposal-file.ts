@@ -1,0 +1,94 @@
+/** Writes what `init --from` proposes as YAML, with a comment on each entry that names the apps that need it. */
+import { formatInline } from '../apps/preflight/findings.ts';
+import type { Proposal } from '../apps/preflight/propose.ts';
+import type { Finding } from '../apps/preflight/types.ts';
+import { nodeDefaults } from '../config/settings.ts';
+import type { NodeConfig } from '../config/types.ts';
+
+/** One value of the file, or one item of a list. */
+interface Entry {
+  /** The keys above it. */
+  parents: readonly string[];
+  lines: string[];
+  /** An example is written as a comment. */
+  isExample?: boolean | undefined;
+}
+
+/** The top-level keys and the keys of `network`, in the order in which they are written. */
+const order = ['platform', 'loadBalancer', 'nodes', 'ports', 'components', 'secrets', 'network', 'patches'];
+const networkOrder = ['fixedPorts', 'dockerNetworks', 'aliases'];
+
+/** The lines of the proposed settings; none if the definitions need nothing. */
+export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] {
+  const findings = [...solved, ...unsolved.filter(({ isExample }) => isExample)];
+  const entries = [
+    ...(nodes ? [{ parents: [], lines: formatNodes(nodes.list, nodes.apps) }] : []),
+    ...groupByFix(findings).flatMap(toEntry),
+  ];
+  const rankOf = ({ parents: [top, inner = ''], lines: [first = ''] }: Entry) =>
+    10 * order.indexOf(top ?? first.split(':')[0]!) + networkOrder.indexOf(inner);
+  const written = new Set<string>();
+  return entries
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .flatMap(({ parents, lines, isExample }) => {
+      const headings = parents.flatMap((key, depth) => {
+        const path = parents.slice(0, depth + 1).join('.');
+        return written.has(path) ? [] : written.add(path) && [`${'  '.repeat(depth)}${key}:`];
+      });
+      const block = [...headings, ...lines.map((line) => `${'  '.repeat(parents.length)}${line}`)];
+      const startsSection = headings.length === parents.length;
+      return [...(startsSection ? [''] : []), ...block.map((line) => (isExample ? `# ${line}` : line))];
+    });
+}
+
+/** Findings with the same fix share an entry. A name in a map gets only its first value. */
+function groupByFix(findings: readonly Finding[]): Finding[][] {
+  const groups = new Map<string, Finding[]>();
+  for (const finding of findings) {
+    const { fix, kind } = finding;
+    const isSingle = fix?.type === 'setting' && !Array.isArray(fix.value);
+    const key = JSON.stringify(isSingle ? fix.path : [fix, fix?.type === 'patch' && kind]);
+    if (!groups.has(key)) groups.set(key, []);
+    groups.get(key)?.push(finding);
+  }
+  // Repairs of syntax come first, since the other patches expect the repaired fields.
+  const isRepair = ([first]: Finding[]) => Number(first?.kind === 'syntax');
+  return [...groups.values()].toSorted((a, b) => isRepair(b) - isRepair(a));
+}
+
+function toEntry(group: readonly Finding[]): Entry[] {
+  const { fix, problem, isExample } = group[0]!;
+  const apps = [...new Set(group.map(({ app }) => app))];
+  if (fix?.type === 'setting') {
+    const isItem = Array.isArray(fix.value);
+    const value = formatInline(isItem ? (fix.value as unknown[])[0] : fix.value);
+    const line = `${isItem ? '-' : `${formatInline(fix.path.at(-1))}:`} ${value} ${comment(`for ${listApps(apps)}`)}`;
+    return [{ parents: isItem ? fix.path : fix.path.slice(0, -1), lines: [line], isExample }];
+  }
+  if (fix?.type !== 'patch') return [];
+  const lines = [
+    comment(`${listApps(apps)}: ${problem}`),
+    `- app: ${formatInline(apps.length > 1 ? apps : apps[0])}`,
+    ...Object.entries(fix.edits).map(([key, value]) => `  ${key}: ${formatInline(value)}`),
+  ];
+  return [{ parents: ['patches'], lines, isExample }];
+}
+
+function formatNodes(nodes: readonly NodeConfig[], apps: readonly string[]): string[] {
+  const lines = nodes.map(({ name, control: _control, attributes, taskPorts: ports, ...size }, i) => {
+    const changed = Object.entries(size).filter(([key, value]) => value !== nodeDefaults[key as keyof typeof size]);
+    const hasAttributes = Object.keys(attributes).length > 0;
+    const node = { name, ...Object.fromEntries(changed), ...(hasAttributes && { attributes }), ports };
+    return `  - ${formatInline(name === `node-${i + 1}` ? { ...node, name: undefined } : node)}`;
+  });
+  return [`nodes: ${comment(`for ${listApps(apps)}; sizes are declared, not taken from this machine`)}`, ...lines];
+}
+
+function listApps(apps: readonly string[]): string {
+  return apps.length > 3 ? `${apps.slice(0, 2).join(', ')} and ${apps.length - 2} more` : apps.join(', ');
+}
+
+/** Text from a definition must not end the comment. */
+function comment(text: string): string {
+  return `# ${text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')}`;
+}

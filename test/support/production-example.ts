@@ -1,0 +1,28 @@
+import { cp, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
+import type { Workplace } from '../integration/devcluster.ts';
+
+const example = fileURLToPath(new URL('../../examples/production/marathon', import.meta.url));
+
+async function readFolder(folder: string): Promise<string[]> {
+  return Promise.all((await readdir(folder)).sort().map((name) => readFile(join(folder, name), 'utf8')));
+}
+
+/** Runs examples/production as its README says, and checks that all apps run from unchanged files. */
+export async function runProductionExample(workplace: Workplace): Promise<void> {
+  const copy = join(workplace.folder, 'marathon');
+  await cp(example, copy, { recursive: true });
+  const init = await workplace.run('init', '--from', 'marathon');
+  expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
+  expect(init.stderr).toContain('mail.example.com leads out of the cluster, perhaps to production');
+  await workplace.json('up');
+  const apps = await workplace.query<{ id: string; instances: number; tasksHealthy: number }[]>('apps');
+  expect(apps.map(({ id, instances, tasksHealthy }) => `${id} ${tasksHealthy}/${instances}`).sort()).toEqual([
+    '/library/api 1/1',
+    '/library/store 1/1',
+    '/library/web 3/3',
+  ]);
+  expect(await readFolder(copy)).toEqual(await readFolder(example));
+}

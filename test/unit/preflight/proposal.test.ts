@@ -1,0 +1,192 @@
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { patchDocument } from '../../../src/apps/definitions/patches.ts';
+import type { Json } from '../../../src/apps/definitions/template.ts';
+import { formatProposal } from '../../../src/cli/proposal-file.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import type { RawConfig } from '../../../src/config/types.ts';
+import { app, bridged, check, propose } from './check.ts';
+
+const textFor = (apps: readonly object[]) => formatProposal(propose(apps)).join('\n');
+
+/** The proposed configuration, after checking that it is valid and leaves no finding that blocks an app. */
+function configFor(apps: readonly object[]): RawConfig {
+  const config: RawConfig = parse(textFor(apps)) ?? {};
+  expect(configSchema.safeParse(config).error).toBeUndefined();
+  const patched = patchDocument(apps as Json, config.patches ?? []) as object[];
+  const left = check(patched, config).filter(({ kind, isExample }) => !/network|secret/.test(kind) && !isExample);
+  expect(left).toEqual([]);
+  return config;
+}
+
+const onPort = (hostPort: number, fields: object = {}) =>
+  bridged({ portMappings: [{ containerPort: 80, hostPort }] }, fields);
+
+it('proposes nothing for apps that are sure to fit', () => {
+  expect(textFor([app({ cpus: 1, mem: 1024, instances: 6 })])).toBe('');
+});
+
+it('names the apps that need each entry', () => {
+  const apps = [onPort(8090, { acceptedResourceRoles: ['slave_public'] }), onPort(80, { id: '/edge', uris: ['/x'] })];
+  expect(textFor(apps).split('\n')).toEqual([
+    '',
+    'platform: dcos # for /web',
+    '',
+    'ports:',
+    '  console: 18090 # for /web',
+    '',
+    'network:',
+    '  fixedPorts:',
+    '    - 8090 # for /web',
+    '    - 80 # for /edge',
+    '',
+    'patches:',
+    '  # /edge: nodes have no file /x',
+    '  - app: /edge',
+    '    remove: ["uris[/x]"]',
+  ]);
+});
+
+describe('nodes', () => {
+  it('stay three, and grow until every instance finds one in any order', () => {
+    const apps = [app({ mem: 4096 }), app({ id: '/small', mem: 512, instances: 3 })];
+    expect(configFor(apps)).toEqual({ nodes: Array(3).fill({ mem: 10_240 }) });
+  });
+
+  it.each([
+    [[['ssd', 'LIKE', 'true']], ['true', 'true', 'true']],
+    [[['ssd', 'LIKE', '(?i)disk-[1-3]']], ['disk-1', 'disk-2', 'disk-3']],
+    [[['ssd', 'LIKE', 'eu-(west|east)-\\d+']], ['eu-west-1', 'eu-east-2', 'eu-west-3']],
+    [[['ssd', 'UNIQUE']], ['ssd-1', 'ssd-2', 'ssd-3']],
+  ])('get the attributes for %j', (constraints, values) => {
+    expect(configFor([app({ constraints, instances: 3 })])).toEqual({
+      nodes: values.map((ssd) => ({ attributes: { ssd } })),
+    });
+  });
+
+  it('serve three values of one attribute, and the fourth app loses its constraint', () => {
+    const config = configFor([...'abcd'].map((tier) => app({ id: tier, constraints: [['tier', 'IS', tier]] })));
+    expect(config.nodes).toEqual([...'abc'].map((tier) => ({ attributes: { tier } })));
+    expect(config.patches).toEqual([{ app: '/d', remove: ['constraints[tier:IS]'] }]);
+  });
+});
+
+describe('patches', () => {
+  it('leave one instance for each node, and let an upgrade replace it', () => {
+    const config = configFor([onPort(31_000, { instances: 11, constraints: [['hostname', 'UNIQUE', '']] })]);
+    expect(config.patches).toEqual([
+      { app: '/web', set: { 'constraints[hostname:UNIQUE]': ['hostname', 'UNIQUE'] } },
+      { app: '/web', set: { instances: 3, upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } } },
+    ]);
+  });
+
+  it('share the nodes among apps with the same fixed port', () => {
+    const { patches } = configFor([...'abcd'].map((id) => onPort(80, { id, instances: id === 'a' ? 2 : 1 })));
+    expect(patches).toMatchObject([
+      { app: '/a', set: { instances: 1 } },
+      { app: '/d', set: { 'container.docker.portMappings[hostPort=80].hostPort': 0 } },
+    ]);
+  });
+
+  it('remove a registry login from all apps at once', () => {
+    const apps = ['/a', '/b'].map((id) =>
+      bridged({}, { id, fetch: [{ uri: 'https://files.example.com/docker.tar.gz' }] }),
+    );
+    expect(configFor(apps).patches).toEqual([
+      { app: ['/a', '/b'], remove: ['fetch[uri=https://files.example.com/docker.tar.gz]'] },
+    ]);
+  });
+
+  const volume = (kind: object) => ({ type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', ...kind }] });
+  it.each([
+    { constraints: [['hostname', 'like', 'box-[1-9].example.com']] },
+    { ports: [10_000], portDefinitions: [{ port: 10_001 }] },
+    { instances: '2', env: { WORKERS: 4 }, labels: { public: true } },
+    { acceptedResourceRoles: [] },
+    { role: 'production', acceptedResourceRoles: ['production'] },
+    {
+      container: volume({ persistent: { size: 10, type: 'mount' } }),
+      upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 1 },
+    },
+    { container: volume({ external: { name: 'data', provider: 'dvdi' } }) },
+    { gpus: 1 },
+    { instances: 5, constraints: [['hostname', 'GROUP_BY', '5']] },
+  ])('repair %j', (fields) => {
+    expect(configFor([app(fields)]).patches).not.toHaveLength(0);
+  });
+
+  it('never change an image, a command or a health check', () => {
+    const apps = [bridged({ image: 'web:$TAG' }), app({ id: '/b', healthChecks: [{ intervalSeconds: '5' }] })];
+    expect(parse(textFor(apps))).toBeNull();
+    expect(propose(apps).unsolved.map(({ field }) => field)).toEqual([
+      '/healthChecks(0)/intervalSeconds',
+      'container.docker.image',
+    ]);
+  });
+});
+
+describe('names', () => {
+  const store = (fields: object, mapping: object = {}) =>
+    bridged({ portMappings: [{ containerPort: 5432, ...mapping }] }, { id: '/shop/store', ...fields });
+  const aliasesFor = (env: object, target: object) => configFor([app({ env }), target]).network?.aliases;
+
+  it.each([
+    [{ DB: 'main.db.service.consul:5432' }, { env: { SERVICE_NAME: 'db' } }, 'main.db.service.consul'],
+    [{ DB: 'pg://shop-store.service.eu.consul/x' }, {}, 'shop-store.service.eu.consul'],
+    [{ DB_HOST: 'store' }, {}, 'store'],
+  ])('lead %j to the app', (env, fields, name) => {
+    expect(aliasesFor(env, store(fields))).toMatchObject({ [name]: '/shop/store' });
+  });
+
+  it("lead to the load balancer if they are used with the app's service port", () => {
+    const env = { DB_HOST: 'store-shop.marathon.mesos', DB_PORT: '9126' };
+    const labels = { HAPROXY_0_GROUP: 'internal', HAPROXY_0_PORT: '9126' };
+    expect(aliasesFor(env, store({ labels }))).toEqual({ 'store-shop.marathon.mesos': '/marathon-lb' });
+  });
+
+  it("lead to the node if they are used with the app's host port", () => {
+    expect(aliasesFor({ DB: 'store.shop.marathon.mesos:31432' }, store({}, { hostPort: 31_432 }))).toEqual({
+      'store.shop.marathon.mesos': 'store.shop.marathon.slave.mesos',
+    });
+  });
+
+  it('need the load balancer only for a VIP that changes the port', () => {
+    const withVip = (port: number) => configFor([store({}, { labels: { VIP_0: `/store:${port}` } })]);
+    expect(withVip(5432)).toEqual({ platform: 'dcos' });
+    expect(withVip(6000)).toEqual({ platform: 'dcos', loadBalancer: true });
+  });
+
+  it('that no tool can infer are examples, which are valid without their comment signs', () => {
+    const text = textFor([app({ env: { A: 'http://10.1.2.3/', B: 'broker.kafka.l4lb.thisdcos.directory:9092' } })]);
+    expect(parse(text)).toBeNull();
+    expect(parse(text.replace(/^# /gm, ''))).toEqual({
+      network: { aliases: { 'broker.kafka.l4lb.thisdcos.directory': '/APP' } },
+      patches: [{ app: '/web', set: { 'env.A': 'APP.marathon.mesos' } }],
+    });
+  });
+});
+
+it('names secrets and networks, and copies no value', () => {
+  const secrets = { token: { source: 'shop/api-token' } };
+  const env = { TOKEN: { secret: 'token' } };
+  const networks = [{ mode: 'container', name: 'backend' }];
+  expect(configFor([app({ env, secrets, networks })])).toEqual({
+    secrets: { 'shop/api-token': { env: 'SHOP_API_TOKEN' } },
+    network: { dockerNetworks: ['backend'] },
+  });
+  expect(textFor([app({ env: { DB_PASSWORD: 123_456 } })])).not.toContain('123456');
+});
+
+it('names what gives an app access to this machine', () => {
+  const volumes = ['RW', 'RO'].map((mode) => ({ containerPath: `/${mode}`, hostPath: `/srv/${mode}`, mode }));
+  const { unsolved } = propose([app({ container: { docker: { image: 'web:1', privileged: true }, volumes } })]);
+  expect(unsolved.map(({ problem }) => problem)).toEqual([
+    "it can write to /srv/RW on Docker's machine",
+    "it runs as root on Docker's machine",
+  ]);
+});
+
+it('keeps a line break in a definition out of the file', () => {
+  const constraints = [['hostname', 'CLUSTER', 'a\nruntime: docker']];
+  expect(Object.keys(configFor([app({ constraints })]))).toEqual(['patches']);
+});
