@@ -275,6 +275,19 @@ describe('an agent that restarts', () => {
     expect((await master.update('stopped', 'TASK_KILLED')).reason).toBe('REASON_AGENT_DRAINING');
   });
 
+  test('neither checks a container that ended with its node, nor registers it as running', async () => {
+    const first = await startOwn();
+    const health_check: HealthCheck = { type: 'TCP', tcp: { port: 1 }, delay_seconds: 1000, grace_period_seconds: 0 };
+    launch('stopped', 'image:1', { health_check });
+    await master.update('stopped', 'TASK_RUNNING');
+    await first.service.stop();
+    docker.end(docker.of('stopped'), 143);
+    await startOwn({ executor_reregistration_timeout: '30secs' });
+    expect((await master.registered(2)).tasks[0]?.statuses.at(-1)?.state).toBe('TASK_KILLED');
+    await master.update('stopped', 'TASK_KILLED');
+    expect(master.statusesOf('stopped').filter(({ healthy }) => healthy === false)).toEqual([]);
+  });
+
   test('reports a task gone that never got as far as a running container', async () => {
     const first = await startOwn();
     docker.refuse = { what: /^POST .*\/start/, status: 503, message: 'shutting down' };

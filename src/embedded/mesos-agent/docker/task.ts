@@ -78,8 +78,9 @@ async function resume(task: DockerTask, stopped: boolean): Promise<Started | und
   const { Running, OOMKilled, ExitCode, StartedAt } = info.State;
   const started = await follow(task, { id: info.Id, at: networkOfTask(task, joined), joined, sizes: startOf(info) });
   const cause = stopped ? 'node-stopped' : causeWhileAway({ status: ExitCode });
-  const endedBy = Running || OOMKilled ? undefined : cause;
-  return { ...started, endedBy, runningForMs: Math.max(0, docker.clock.now() - Date.parse(StartedAt)) };
+  // A container that has ended gets no checks, which could only fail.
+  if (!Running) return { endedBy: OOMKilled ? undefined : cause };
+  return { ...started, runningForMs: Math.max(0, docker.clock.now() - Date.parse(StartedAt)) };
 }
 
 /** The container, if it was started, and its group's network. @throws if that is gone */
