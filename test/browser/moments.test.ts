@@ -415,6 +415,29 @@ describe.skipIf(
       await page.getByRole('region', { name: 'stdout' }).getByText('busy line').first().waitFor();
     });
 
+    it('has the same number of crashes on its page as on the Activity page', async () => {
+      onTestFinished(() => ask('DELETE', 'apps/twins?force=true'));
+      await deploy({ ...sleeper, id: '/twins', cmd: 'sleep 2; exit 3', instances: 2, backoffSeconds: 300 });
+      const activity = await visit('#/activity');
+      await activity.getByRole('button', { name: /^\/twins.* 2 crashes/ }).waitFor();
+      await seen(await visit('#/apps/%2Ftwins'), /2 crashes$/);
+    });
+
+    it('that a deployment waits for has its reason nearer than the next app', async () => {
+      onTestFinished(() => ask('DELETE', 'groups/huge?force=true'));
+      await ask('POST', 'groups', { id: '/huge', apps: ['a', 'b'].map((id) => ({ ...sleeper, id, mem: 9_999_999 })) });
+      const page = await visit('#/deployments');
+      const step = page.getByRole('region', { name: /huge/ }).locator('[aria-current=step]');
+      await step.locator('.step-reason').nth(1).waitFor();
+      const parts = [
+        step.getByRole('link').first(),
+        step.locator('.step-reason').first(),
+        step.getByRole('link').last(),
+      ];
+      const [own, reason, next] = await Promise.all(parts.map(async (part) => (await part.boundingBox())!));
+      expect(reason!.y - own!.y - own!.height).toBeLessThan(next!.y - reason!.y - reason!.height);
+    });
+
     it('that uses more memory than it has is marked', async () => {
       await deploy({ id: '/greedy', ...sleeper, cmd: `${web()} # it needs more than that`, mem: 4 });
       const page = await visit('#/apps/%2Fgreedy');
@@ -476,6 +499,9 @@ describe.skipIf(
       const colorOf = (app: string) =>
         page.evaluate(`getComputedStyle(document.querySelector('.app-color[title="${app}"]')).color`);
       expect(await colorOf('/lunch/calm')).not.toBe(await colorOf('/lunch/crash'));
+      // Red, yellow and green, which mean states, have lower hues.
+      for (const app of ['/lunch/calm', '/lunch/crash'])
+        expect(Number(/([\d.]+)\)$/.exec(String(await colorOf(app)))?.[1])).toBeGreaterThan(200);
       await page.getByRole('searchbox').fill('lunch');
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
@@ -613,6 +639,17 @@ describe.skipIf(
     expect(await page.title()).toContain('on-a-small-screen');
   });
 
+  it('lists pods on the Cluster page', async () => {
+    const container = { name: 'a', resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: 'sleep 1000' } } };
+    onTestFinished(() => ask('DELETE', 'pods/pair?force=true'));
+    await ask('POST', 'pods', { id: '/pair', containers: [container, { ...container, name: 'b' }] });
+    const page = await visit('#/nodes', async (page) => {
+      // A node only names its first few apps.
+      await page.route(/\/v2\/apps\?/, (route) => route.fulfill({ json: { apps: [] } }));
+    });
+    await page.getByRole('link', { name: '/pair ×2' }).waitFor();
+  });
+
   it('names the command for nodes that are containers', async () => {
     const node = { name: 'node-1', address: '172.17.0.2', control: true, services: [] };
     // Nothing listens there.
@@ -637,6 +674,10 @@ describe.skipIf(
     await first.getByRole('button', { name: /^Copy/ }).click();
     await seen(page, 'Copied');
     expect(await page.evaluate('navigator.clipboard.readText()')).toBe('devcluster --cluster demo node pause node-1');
+    // One node is down, and there is no Marathon.
+    expect(await page.getByText('Kill a node').count()).toBe(0);
+    await page.getByRole('link', { name: 'Activity' }).click();
+    await seen(page, 'The console can’t show the history until Marathon is available.');
   });
 
   it('when the node that serves the page is cut off, the page says so, and moves to another one', async () => {

@@ -3,6 +3,7 @@ import './activity.css';
 import { partialNotice } from '../../apps/activity/partial.ts';
 import { restartsOf } from '../../apps/activity/restarts.ts';
 import { activity, activityRows, followActivity, unreadable } from '../data/activity.ts';
+import { isMarathonUnavailable } from '../data/live.ts';
 import { query, setQuery } from '../data/router.ts';
 import { apps, findPlace, loaded, pods, workloads } from '../data/store.ts';
 import { filterOf, type Row } from '../model/activity.ts';
@@ -42,6 +43,7 @@ function AppChoices({ chosen }: { chosen: readonly string[] }) {
   return (
     <fieldset class="panel activity-apps" aria-label="Filter by app">
       {loaded.value && workloads.value.length === 0 && <p class="empty">There are no apps.</p>}
+      {!loaded.value && isMarathonUnavailable.value && <p class="empty">Waiting for Marathon</p>}
       {workloads.value
         .toSorted((a, b) => (a.id < b.id ? -1 : 1))
         .map(({ id, condition, running, healthy, instances }) => {
@@ -71,7 +73,7 @@ function Timeline() {
   const [held, setHeld] = useState<readonly Row[]>();
   const all = held ?? activityRows.value;
   const rows = useMemo(() => all.filter(filterOf(query.value)), [all, app, show, text]);
-  const empty = all.length > 0 ? 'Nothing matches the filters.' : activity.value ? 'Nothing has happened yet.' : '';
+  const empty = all.length > 0 ? 'Nothing matches the filters.' : describeEmptyHistory();
   return (
     <section class="panel log" aria-label="Activity">
       <div class="log-bar">
@@ -105,6 +107,11 @@ function Timeline() {
       </p>
     </section>
   );
+}
+
+function describeEmptyHistory(): string {
+  if (activity.value) return 'Nothing has happened yet.';
+  return isMarathonUnavailable.value ? 'The console can’t show the history until Marathon is available.' : 'Loading…';
 }
 
 function describeUnreadable(source: string): string {

@@ -1,12 +1,14 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { restartsOf } from '../../apps/activity/restarts.ts';
+import { type Activity, activityRequest } from '../../protocols/marathon/activity.ts';
 import type { AppInfo, QueueItem } from '../../protocols/marathon/types.ts';
 import { tryNow } from '../data/actions.ts';
 import { nodeOf } from '../data/places.ts';
 import { getJson } from '../data/requests.ts';
 import type { FoundTrouble } from '../data/store.ts';
-import { apps, cluster, queue, troubles } from '../data/store.ts';
+import { apps, cluster, pods, queue, troubles } from '../data/store.ts';
 import { readVersions } from '../data/versions.ts';
-import { formatDate } from '../model/format.ts';
+import { formatDate, plural } from '../model/format.ts';
 import { placeOf } from '../model/places.ts';
 import { describeRefusal } from '../model/refusals.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -59,12 +61,23 @@ function Panel({ id, remembered, trouble }: TroubleProps & { trouble: FoundTroub
         {trouble.kind === 'ended' && (
           <span class="soft count">
             <NextTry trouble={trouble} />
-            {trouble.starts > 1 && `ended ${trouble.starts} times`}
+            <CrashCount id={id} trouble={trouble} />
           </span>
         )}
       </div>
     </section>
   );
+}
+
+/** The crashes of all instances of the current version, as the Activity page and `devcluster apps` count them. */
+function CrashCount({ id, trouble: { taskId, starts } }: { id: string; trouble: { taskId: string; starts: number } }) {
+  const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
+  const path = `marathon${activityRequest({ app: id, type: 'crash' })}`;
+  // A target's Marathon is only asked for its own API.
+  const isTarget = cluster.value?.target !== undefined;
+  const { value } = useResource(async (signal) => (isTarget ? undefined : getJson<Activity>(path, signal)), [taskId]);
+  const crashes = definition && value && restartsOf(definition, value);
+  return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && `start ${starts}`}</>;
 }
 
 /** Keeps what follows an element in its place when its content gets smaller for a moment. */

@@ -6,7 +6,8 @@ import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { type Agent, agents } from '../data/agents.ts';
 import { isMarathonUnavailable, titleOf } from '../data/live.ts';
 import { nodeOf } from '../data/places.ts';
-import { apps, cluster, happenings, loaded } from '../data/store.ts';
+import { apps, cluster, happenings, loaded, pods } from '../data/store.ts';
+import { outageOf } from '../model/cluster.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
 import { placeOf } from '../model/places.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -34,7 +35,7 @@ export function NodesPage() {
           <Node key={node.name} node={node} known={known} />
         ))}
       </ul>
-      <Happenings canFail={target === undefined} />
+      <Happenings canFail={target === undefined && outageOf(known) === undefined} />
     </div>
   );
 }
@@ -66,7 +67,7 @@ function Node({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
         ))}
       </ul>
       <Load agent={agent} name={name} down={down} />
-      {known.faults === true && <Faults node={node} />}
+      {known.faults === true && <Faults node={node} known={known} />}
       {known.faults !== true && known.target === undefined && <Commands cluster={known.name} node={node} />}
     </li>
   );
@@ -91,10 +92,19 @@ const shownApps = 6;
 
 /** The resources in use on a node. */
 function Load({ agent, name, down }: { agent: Agent | undefined; name: string; down: boolean }) {
-  const here = [...apps.value.values()].flatMap(({ id, tasks }) => {
-    const count = (tasks ?? []).filter((task) => isThere(task) && nodeOf(task.host, task.slaveId) === name).length;
-    return count > 0 ? [{ id, count }] : [];
-  });
+  const isHere = (host = '', agentId?: string) => nodeOf(host, agentId) === name;
+  const ofApps = [...apps.value.values()].map(({ id, tasks = [] }) => ({
+    id,
+    count: tasks.filter((task) => isThere(task) && isHere(task.host, task.slaveId)).length,
+  }));
+  // Each container of a pod is a task.
+  const ofPods = [...pods.value.values()].map(({ id, instances }) => ({
+    id,
+    count: instances
+      .flatMap(({ agentHostname, agentId, containers }) => (isHere(agentHostname, agentId) ? containers : []))
+      .filter(({ status }) => isThere({ state: status })).length,
+  }));
+  const here = [...ofApps, ...ofPods].filter(({ count }) => count > 0);
   const tasks = here.reduce((sum, { count }) => sum + count, 0);
   const { resources, used_resources: used } = agent ?? {};
   // The attributes for constraints, besides the node's name.
@@ -159,8 +169,9 @@ function offered(node: ConsoleNode): NodeAction[] {
   return ['kill', 'pause', 'partition'];
 }
 
-function Faults({ node }: { node: ConsoleNode }) {
+function Faults({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
   const { name } = node;
+  const isOtherDown = known.nodes.some((other) => other !== node && placeOf(other).down);
   const [asking, ask] = useState(false);
   const act = (action: NodeAction) => perform(`${name} ${actions[action].done}`, () => actOnNode(name, action));
   return (
@@ -180,8 +191,11 @@ function Faults({ node }: { node: ConsoleNode }) {
       {asking && (
         <Dialog title={`Kill ${name}?`} action="Kill" danger onClose={() => ask(false)} onDo={() => act('kill')}>
           <p>
-            Everything on it ends at once, as in a power cut. The other nodes take over what it led, and Marathon starts
-            its tasks elsewhere. “Start” brings it back.
+            Everything on it ends at once, as in a power cut.{' '}
+            {isOtherDown
+              ? 'Another node is down already, so the rest may be too few to take over.'
+              : 'The other nodes take over what it led, and Marathon starts its tasks elsewhere.'}{' '}
+            “Start” brings it back.
           </p>
         </Dialog>
       )}

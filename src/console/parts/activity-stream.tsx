@@ -6,9 +6,9 @@ import { formatRoute } from '../model/routes.ts';
 
 const hues = new Map<string, number>();
 
-/** Each new app is the golden angle away from the one before, so that few apps have very different colours. */
+/** Hues run from blue to purple, since red, yellow and green mean states. Steps by the golden ratio keep them apart. */
 export function hueOf(app: string): Record<string, number> {
-  const hue = hues.get(app) ?? (250 + hues.size * 137.5) % 360;
+  const hue = hues.get(app) ?? 220 + ((hues.size * 0.618) % 1) * 115;
   hues.set(app, hue);
   return { '--hue': hue };
 }
