@@ -24,7 +24,8 @@ export function serve(answer) {
     } catch (error) {
       result = { status: 503, body: `${error.message}\n` };
     }
-    console.log(`${request.method} ${request.url} ${result.status ?? 200}`);
+    // Marathon's health checks would drown the other lines.
+    if (url.pathname !== '/health') console.log(`${request.method} ${request.url} ${result.status ?? 200}`);
     response.writeHead(result.status ?? 200, { 'Content-Type': result.type ?? 'text/plain; charset=utf-8' });
     response.end(result.body);
   };

@@ -97,6 +97,12 @@ describe('up, with the sample apps, and down', () => {
     expect(stdout).toMatch(/worker did job \d+/);
   });
 
+  it('logs no health checks', async () => {
+    const { stdout } = await place.run('logs', 'app:/samples/hello');
+    expect(stdout).toContain('listening on');
+    expect(stdout).not.toContain('/health');
+  });
+
   it('prints the environment for scripts', async () => {
     const { stdout } = await call(place, 'env');
     for (const name of [
