@@ -125,6 +125,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     const { code, stderr } = await deploy();
     expect(code).toBe(7);
     expect(stderr).toContain('no-such-file');
+    expect(stderr).toContain('The build context is /');
     expect(await versions()).toEqual(before);
   });
 

@@ -12,6 +12,7 @@ import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
+import { makeTinyImage, tinyImage } from './tiny-image.ts';
 import { startVmEngine } from './vm-engine.ts';
 
 const none = skipped(await engineAnswers(), 'a single node in Docker', 'no Docker engine answers');
@@ -100,6 +101,41 @@ describe.skipIf(none)('a single node in Docker', () => {
       .poll(async () => (await place.inspect('port-forwarder')).State.StartedAt, { timeout: 20_000 })
       .not.toBe(before);
     await expect.poll(() => get(url), { timeout: 20_000 }).toBe('late');
+  });
+
+  /** Writes the definition of an app whose image has a shell and few programs. @returns the file's name */
+  const defineContainer = async (id: string, cmd: string, parameters: Record<string, string>, more: object = {}) => {
+    await makeTinyImage(testEngine);
+    const docker = { image: tinyImage, parameters: Object.entries(parameters).map(([key, value]) => ({ key, value })) };
+    const app = { id, cmd, cpus: 0.1, mem: 32, container: { type: 'DOCKER', docker }, ...more };
+    await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
+    const remove = () => fetch(`${made.endpoints?.marathon}/v2/apps${id}?force=true`, { method: 'DELETE' });
+    onTestFinished(async () => void (await remove()));
+    return 'app.json';
+  };
+
+  it("applies Docker's parameters for names on the host network", async () => {
+    const parameters = {
+      'add-host': 'ledger.test:127.0.0.9',
+      'dns-search': 'shop.test',
+      hostname: 'till',
+      expose: '80',
+    };
+    await place.json(
+      'deploy',
+      await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters),
+    );
+    const output = async () => (await place.run('logs', '/names')).stdout;
+    await expect
+      .poll(output, { timeout: 20_000 })
+      .toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
+  });
+
+  it("says what a container's health check has written", async () => {
+    const healthChecks = [{ protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1 }];
+    await place.json('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait');
+    const apps = async () => (await place.run('apps')).stdout;
+    await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
   });
 
   it('does not count tasks that exit with 0 when their node is stopped as crashed', async () => {
