@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import type { FrameworkLink, MasterState, MesosClient } from '../clients/mesos.ts';
+import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
 import { noAnswerWithin } from '../clients/timeout.ts';
+import { jobLabel } from '../protocols/budgets.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import {
@@ -14,7 +15,7 @@ import {
 } from '../protocols/mesos/types.ts';
 import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
-import { sleep } from '../support/retry.ts';
+import { retry, sleep } from '../support/retry.ts';
 import { untilAborted, withResolvers } from '../support/settle.ts';
 import { ownUserName } from '../support/user.ts';
 import { copyTaskOutput, type OnOutput } from './tasks/output.ts';
@@ -43,6 +44,8 @@ export interface JobOptions {
   placeWithinMs: number;
   /** How long to wait for its node if that can't be reached, milliseconds; default: 30 s. */
   returnWithinMs?: number;
+  /** Whether a job succeeds although its agent can't be asked for any output, as behind a firewall. */
+  mayLackOutput?: boolean;
   /** Ends the task. */
   signal: AbortSignal;
 }
@@ -64,8 +67,8 @@ const tellWithinMs = 15_000;
 /**
  * Runs a command on the cluster through Mesos' public scheduler API, as a framework of its own, which is removed
  * afterwards.
- * @throws DevclusterError deployment / JOB_NOT_PLACED if no node takes it, JOB_NOT_RUN if Mesos couldn't run it;
- *   missing / SERVICE_UNREACHABLE; the signal's reason, when the task has ended
+ * @throws DevclusterError deployment / JOB_NOT_PLACED if no node takes it, JOB_NOT_RUN if Mesos couldn't run it,
+ *   JOB_OUTPUT_LOST if it succeeded but not all of its output arrived; missing / SERVICE_UNREACHABLE; the signal's reason, when the task has ended
  */
 export async function runJob(mesos: MesosClient, job: Job, options: JobOptions): Promise<JobEnd> {
   const deadline = performance.now() + options.placeWithinMs;
@@ -88,20 +91,39 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     placed.abort();
     closeBy = Number.POSITIVE_INFINITY;
     options.onStart?.(taskId, host);
-    // The exit code is useful even if the output can't be read.
-    const output = copyTaskOutput(mesos, taskId, running.ended, options.onOutput).catch((error: unknown) =>
-      options.onOutput(`devcluster: the output can't be read: ${messageOf(error)}\n`, 'stderr'),
-    );
+    const output = deliverOutput(mesos, taskId, running.ended, options);
     const end = await untilAborted(running.ended, options.signal).catch(async (reason: unknown) => {
       if (await running.kill()) await output;
       throw reason;
     });
-    await output;
-    return { taskId, exitCode: exitCodeOf(end) };
+    const loss = await output;
+    const exitCode = exitCodeOf(end);
+    if (loss && exitCode === 0) throw loss;
+    return { taskId, exitCode };
   } finally {
     placed.abort();
     // A master that doesn't answer removes the framework after its failover timeout.
     await byDeadline(running.close(), closeBy, late).catch(() => {});
+  }
+}
+
+/** A loss is reported at once, but doesn't end the job, which may be a migration. @returns the error for a loss */
+async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<unknown>, options: JobOptions) {
+  let sandbox: Sandbox | undefined;
+  try {
+    // Masters and agents list a task a moment after it has started.
+    sandbox = await retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
+    await copyTaskOutput(mesos, sandbox, ended, options.onOutput);
+    return undefined;
+  } catch (cause) {
+    await options.onOutput(Buffer.from(`devcluster: the output can't be read: ${messageOf(cause)}\n`), 'stderr');
+    if (!sandbox && options.mayLackOutput) return undefined;
+    const message = `The job has succeeded, but its output is incomplete: ${messageOf(cause)}`;
+    return new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
+      hint: 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
+      details: { task: taskId, exitCode: 0 },
+      cause,
+    });
   }
 }
 
@@ -275,6 +297,7 @@ function taskOf({ command, cpus, mem, image, env }: Job, id: string, { agent_id 
     name: 'job',
     task_id: { value: id },
     agent_id,
+    labels: { labels: [{ key: jobLabel, value: 'true' }] },
     resources: [scalar('cpus', cpus), scalar('mem', mem)],
     command: {
       shell: false,

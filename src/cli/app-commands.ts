@@ -193,8 +193,8 @@ container, else on this machine.`,
       targetOption,
     ],
     details: `The output is streamed, the exit code is the command's, and Ctrl-C stops it. It starts in an empty folder on one of the
-nodes, so name your files by their full paths. If it writes to a closed pipe and doesn't end within 3 seconds, it is
-killed, and the exit code is 141.`,
+nodes, so name your files by their full paths. Output for a closed pipe is discarded; after 10 MB of that, the job is
+killed, and the exit code is 141. If the job succeeds but some of its output is lost, the exit code is 7.`,
     examples: [
       'devcluster job run -- sh -c "echo hello"',
       'devcluster job run --env PGPASSWORD={{secret.PG}} --image postgres:16 -- psql -h db.marathon.mesos -l',

@@ -1,3 +1,5 @@
+import type { TaskInfo } from './mesos/types.ts';
+
 /** Limits for the disk space that tasks use. Sizes are in MB. */
 export interface Budgets {
   /** For each of a task's `stdout` and `stderr`, and for Docker's copy of both. */
@@ -22,6 +24,15 @@ export const defaultBudgets: Readonly<Budgets> = {
 
 /** In bytes, as in Mesos' resources. */
 export const megabyte = 2 ** 20;
+
+/** Marks the task of `job run`, whose output is a result that its client may still have to read. */
+export const jobLabel = 'devcluster.job';
+
+/** How many bytes of a task's `stdout` or `stderr` are kept. A job's may be as large as an ended sandbox. */
+export function outputBytesOf({ labels }: TaskInfo, { output, endedSandboxes }: Budgets): number {
+  const isJob = labels?.labels?.some(({ key }) => key === jobLabel);
+  return (isJob ? Math.max(output, endedSandboxes) : output) * megabyte;
+}
 
 /**
  * A route of devcluster's own agent. GET counts the sandboxes of ended tasks; DELETE removes those that had ended by

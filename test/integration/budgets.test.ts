@@ -1,8 +1,11 @@
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import { call, callJson } from './in-process.ts';
 
 describe('a cluster with budgets', () => {
@@ -53,5 +56,32 @@ describe('a cluster with budgets', () => {
     expect(await files('running')).toEqual([]);
     const [treasure = ''] = await files('treasure');
     expect(await readFile(treasure, 'utf8')).toBe('kept\n');
+  });
+
+  describe('`job run`', () => {
+    beforeAll(() => callJson(place, 'up'));
+    const pipeline = (job: string, reader: string) => {
+      const script = `{ "$0" "$1" job run -q -- sh -c "$2"; echo "exit $?" >&2; } | { ${reader}; }`;
+      const options = { cwd: place.folder, env: place.environment };
+      return promisify(execFile)('sh', ['-c', script, process.execPath, bin, job], options);
+    };
+
+    it('delivers binary output beyond the budget to a reader that only begins when the job is done', async () => {
+      const [dump, done] = [join(place.folder, 'dump'), join(place.folder, 'dumped')];
+      // The last byte begins a character of UTF-8.
+      await writeFile(dump, Buffer.concat([randomBytes(8 << 20), Buffer.from([0xe2])]));
+      const reader = `until [ -e '${done}' ]; do sleep 0.1; done; cmp - dump && echo same`;
+      expect(await pipeline(`cat '${dump}'; touch '${done}'`, reader)).toEqual({
+        stdout: 'same\n',
+        stderr: 'exit 0\n',
+      });
+    });
+
+    it('lets a job finish whose reader has gone', async () => {
+      const gone = join(place.folder, 'gone');
+      // 0.2.0 killed such a job after three seconds.
+      const job = `until [ -e '${gone}' ]; do sleep 0.1; done; echo a; sleep 4; echo migrated >&2`;
+      expect((await pipeline(job, 'exec <&-; touch gone')).stderr).toBe('migrated\nexit 0\n');
+    });
   });
 });

@@ -38,8 +38,8 @@ describe('when nobody reads stdout', () => {
     expect(await withoutReader('run', '--nodes', '1', '--quiet', '--', ...job)).toEqual([7, '']);
   });
 
-  it('`job run` kills a job that goes on, and exits with 141', async () => {
-    const job = `"$0" "$1" job run -- sh -c 'echo a; exec sleep 1000'`;
+  it('`job run` kills a job that goes on writing, and exits with 141', async () => {
+    const job = `"$0" "$1" job run -- sh -c 'head -c 12000000 /dev/zero; exec sleep 1000'`;
     const script = `${job}; echo "exit $?" >&2; curl -fsS "$MESOS_MASTER_URL/tasks" >&2`;
     const [, stderr] = await withoutReader(
       'run',

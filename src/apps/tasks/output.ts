@@ -1,78 +1,76 @@
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
-import { retry, sleep } from '../../support/retry.ts';
-import { droppedNotice, readPiece, withoutAgentLines } from './files.ts';
+import { maxRawReadBytes, wholeCharacters } from '../../protocols/mesos/files.ts';
+import { sleep } from '../../support/retry.ts';
+import { sizeText } from '../../support/size-text.ts';
+import { readPiece, withoutAgentLines } from './files.ts';
 import { readerOf } from './stream-reader.ts';
 
-export type OnOutput = (text: string, stream: 'stdout' | 'stderr') => void;
+type Stream = 'stdout' | 'stderr';
+
+/** Gets bytes that never end inside a character of UTF-8. Reading continues when the result has settled. */
+export type OnOutput = (data: Buffer, stream: Stream) => unknown;
+
+/** The position in one of a task's two files. */
+interface Cursor {
+  readonly mesos: MesosClient;
+  readonly sandbox: Sandbox;
+  readonly stream: Stream;
+  offset: number;
+}
 
 /** The files API can't report new data, so it is polled. */
 const readAgainMs = 150;
 
-/** Passes on everything that a task writes until it has ended. */
+/**
+ * Passes on everything that a task writes until it has ended.
+ * @throws Error as soon as a part of the output is known to be lost
+ */
 export async function copyTaskOutput(
   mesos: MesosClient,
-  taskId: string,
+  sandbox: Sandbox,
   ended: Promise<unknown>,
   onOutput: OnOutput,
 ): Promise<void> {
-  // Masters and agents list a task a moment after it has started.
-  const sandbox = await retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
-  const files = (['stdout', 'stderr'] as const).map((stream) => copier(mesos, sandbox, stream, onOutput));
-  let last = false;
-  const end = ended.then(
-    () => {
-      last = true;
-    },
-    () => {
-      last = true;
-    },
-  );
-  for (;;) {
-    const isLast = last;
-    const copied = await Promise.all(
-      files.map((copy) =>
-        copy().catch((error: unknown) => {
-          // The task may outlive a restart of its agent.
-          if (isLast) throw error;
-          return false;
-        }),
-      ),
-    );
-    if (copied.includes(true)) continue;
-    if (isLast) return;
-    await Promise.race([end, sleep(readAgainMs)]);
-  }
+  let hasEnded = false;
+  const end = Promise.allSettled([ended]).then(() => {
+    hasEnded = true;
+  });
+  const copy = async (cursor: Cursor) => {
+    for (;;) {
+      const isLast = hasEnded;
+      const chunk = await readChunk(cursor, isLast).catch((error: unknown) => {
+        // The task may outlive a restart of its agent.
+        if (isLast) throw error;
+      });
+      if (chunk && chunk.dropped > 0)
+        throw new Error(`the agent dropped ${sizeText(chunk.dropped)} of ${cursor.stream} before it was read`);
+      if (chunk && chunk.next > cursor.offset) {
+        cursor.offset = chunk.next;
+        await onOutput(chunk.data, cursor.stream);
+      } else if (!isLast) await Promise.race([end, sleep(readAgainMs)]);
+      else if (await wasTruncated(cursor)) cursor.offset = 0;
+      else return;
+    }
+  };
+  const streams = ['stdout', 'stderr'] as const;
+  const results = await Promise.allSettled(streams.map((stream) => copy({ mesos, sandbox, stream, offset: 0 })));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
-/** A stream that never pauses must not hold back the other one. */
-const piecesPerTurn = 16;
+/** Upstream agents only serve text, and write their own log to a task's stderr. */
+async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isLast: boolean) {
+  const raw = await mesos.readRaw(sandbox, stream, offset, maxRawReadBytes);
+  if (raw) {
+    const data = raw.data.subarray(0, wholeCharacters(raw.data) || (isLast ? raw.data.length : 0));
+    return { data, next: raw.offset + data.length, dropped: raw.offset - offset };
+  }
+  const { text, ...position } = await readPiece(readerOf(mesos, sandbox), stream, offset);
+  return { data: Buffer.from(stream === 'stderr' ? withoutAgentLines(text) : text), ...position };
+}
 
-/** @returns a function that passes on what was written since the last call, and tells whether more may be waiting */
-function copier(
-  mesos: MesosClient,
-  sandbox: Sandbox,
-  stream: 'stdout' | 'stderr',
-  onOutput: OnOutput,
-): () => Promise<boolean> {
-  const read = readerOf(mesos, sandbox);
-  let offset = 0;
-  let isInLine = false;
-  return async () => {
-    for (let pieces = 0; pieces < piecesPerTurn; pieces++) {
-      const { text, next, dropped } = await readPiece(read, stream, offset);
-      if (next === offset) return false;
-      offset = next;
-      if (dropped > 0) {
-        // The rest of this line is gone, and the next output is no part of it.
-        if (isInLine) onOutput('\n', stream);
-        isInLine = false;
-        onOutput(`${droppedNotice(dropped, stream)}\n`, 'stderr');
-      }
-      const own = stream === 'stderr' ? withoutAgentLines(text) : text;
-      if (!own) continue;
-      isInLine = !own.endsWith('\n');
-      onOutput(own, stream);
-    }
-    return true;
-  };
+/** On Linux, `>/dev/stderr` truncates the file. @throws Error if the file is gone, which reads like its end */
+async function wasTruncated({ mesos, sandbox, stream, offset }: Cursor): Promise<boolean> {
+  if (offset === 0 || (await mesos.read(sandbox, stream, -1)).offset >= offset) return false;
+  if ((await mesos.modifiedAt(sandbox, stream)) !== undefined) return true;
+  throw new Error(`the agent removed the sandbox before ${stream} was read to its end`);
 }

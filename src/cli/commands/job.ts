@@ -7,31 +7,35 @@ import { jobAdvice } from '../../operations/deploy/start-advice.ts';
 import { type Destination, mesosAt } from '../../operations/destination.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
+import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { terminalText } from '../../support/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
-import { brokenPipeExitCode, watchReader } from '../terminal/reader.ts';
-import { textFor } from '../terminal/style.ts';
+import { brokenPipeExitCode, createPipeWriter } from '../terminal/reader.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
 export async function run(context: Context<'job'>): Promise<number> {
-  const reader = watchReader(process.stdout, readerGraceMs);
+  const overflow = new AbortController();
+  const stdout = createPipeWriter(process.stdout, maxDiscardedBytes, () => overflow.abort());
+  const stderr = createPipeWriter(process.stderr, 0, () => {});
+  const signal = AbortSignal.any([context.signal, overflow.signal]);
   try {
-    return await runUntilEnd({ ...context, signal: AbortSignal.any([context.signal, reader.signal]) });
+    return await runUntilEnd({ ...context, signal }, { stdout, stderr });
   } catch (error) {
-    if (!reader.signal.aborted || error !== reader.signal.reason) throw error;
+    if (!overflow.signal.aborted || error !== overflow.signal.reason) throw error;
     context.progress.note('The job was killed, since nobody reads its output.');
     return brokenPipeExitCode;
-  } finally {
-    reader.close();
   }
 }
 
-/** How long a job may go on when stdout's reader has gone, as in `job run -- tail -f x | head`; the help states it. */
-const readerGraceMs = 3_000;
+/** How much a job may write when stdout's reader has gone, as in `job run -- yes | head`; the help states it. */
+const maxDiscardedBytes = 10 * megabyte;
 
-async function runUntilEnd(context: Context<'job'>): Promise<number> {
+type Writers = Record<'stdout' | 'stderr', ReturnType<typeof createPipeWriter>>;
+
+async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<number> {
   const command = context.arguments.command;
   const image = context.options.image;
   if (command.length === 0 && image === undefined)
@@ -61,10 +65,11 @@ async function runUntilEnd(context: Context<'job'>): Promise<number> {
       context.progress.note(`The job ${why}${down && `; ${down}`}.`);
     },
     onStart: (id, host) => context.progress.detail(`${id} on ${host}`),
-    onOutput(text, stream) {
-      if (stream === 'stderr') lastErrors = (lastErrors + text).slice(-keptCharacters);
-      if (context.output.json) written[stream] += text;
-      else process[stream].write(textFor(process[stream], text, context.output.color));
+    mayLackOutput: !destination.cluster,
+    async onOutput(data, stream) {
+      if (stream === 'stderr') lastErrors = (lastErrors + data.toString()).slice(-keptCharacters);
+      if (context.output.json) written[stream] += data.toString();
+      else await writers[stream](process[stream].isTTY ? terminalText(data.toString(), context.output.color) : data);
     },
   };
   const { taskId, exitCode } = await whileItExists(context, destination.cluster, () =>

@@ -3,19 +3,16 @@ import { constants } from 'node:os';
 /** What a shell reports for a program that has written to a pipe without a reader. */
 export const brokenPipeExitCode = 128 + constants.signals.SIGPIPE;
 
-/** The signal aborts `graceMs` after a write has shown that the stream's reader is gone. */
-export function watchReader(stream: NodeJS.WriteStream, graceMs: number): { signal: AbortSignal; close(): void } {
-  const gone = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
-  const startGrace = () => {
-    timer = setTimeout(() => gone.abort(), graceMs);
-  };
-  stream.once('error', startGrace);
-  return {
-    signal: gone.signal,
-    close() {
-      stream.off('error', startGrace);
-      clearTimeout(timer);
-    },
+/**
+ * Writes to a stream at the pace of its reader, and discards the data once that reader has gone.
+ * @param onOverflow called when more than `maxDiscardedBytes` have been discarded
+ */
+export function createPipeWriter(stream: NodeJS.WritableStream, maxDiscardedBytes: number, onOverflow: () => void) {
+  let isClosed = false;
+  let discarded = 0;
+  return async (data: Buffer | string): Promise<void> => {
+    isClosed ||= await new Promise<boolean>((resolve) => stream.write(data, (error) => resolve(Boolean(error))));
+    if (isClosed) discarded += Buffer.byteLength(data);
+    if (discarded > maxDiscardedBytes) onOverflow();
   };
 }

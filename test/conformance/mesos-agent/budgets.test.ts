@@ -78,9 +78,8 @@ describe('output over its budget', () => {
 
     const text = kept.map((line) => `${line.text}\n`).join('');
     expect((await agent.get(`/files/download?path=${sandbox}/stdout`)).text === text).toBe(true);
-    const written = { stdout: '', stderr: '' };
-    await copyTaskOutput(mesos, 'noisy', Promise.resolve(), (more, stream) => (written[stream] += more));
-    expect([written.stdout === text, written.stderr]).toEqual([true, `${notice?.text}\n`]);
+    const copying = copyTaskOutput(mesos, await mesos.sandbox('noisy'), Promise.resolve(), () => {});
+    await expect(copying).rejects.toThrow(/dropped [\d.]+ MB of stdout/);
     const listed: { path: string }[] = (await agent.get(`/files/browse?path=${sandbox}`)).json;
     expect(listed.map(({ path }) => path)).toEqual([`${sandbox}/stderr`, `${sandbox}/stdout`]);
   });

@@ -182,12 +182,15 @@ it("a job's stderr is copied while its stdout never pauses", async () => {
   const files = { stdout: endless('yes\n', 1e6), stderr: fixed(Buffer.from('first\n')) };
   const ended = withResolvers<void>();
   let errors = '';
-  await copyTaskOutput(agentWith(files, false).mesos, 'a', ended.promise, (text, stream) => {
+  const { mesos } = agentWith(files, false);
+  await copyTaskOutput(mesos, await mesos.sandbox('a'), ended.promise, (data, stream) => {
     if (stream === 'stdout') return;
+    const text = data.toString();
     errors += text;
     files.stderr = fixed(Buffer.from('first\nsecond\n'));
     if (text !== 'second\n') return;
-    files.stdout = fixed(Buffer.alloc(0));
+    const extent = files.stdout.extent();
+    files.stdout = { ...files.stdout, extent: () => extent };
     ended.resolve();
   });
   expect(errors).toBe('first\nsecond\n');

@@ -64,7 +64,9 @@ function master(offers: readonly Offer[], endings: readonly (Ending | Ending[])[
     subscribe,
     state: async () => ({ frameworks: [{ user: 'app-user' }], slaves: [{ resources: { cpus, mem: 1000 } }] }),
     sandbox: async (taskId: string) => ({ agentUrl: '', directory: '', taskId }),
-    read: async (_: unknown, file: string, offset: number) => ({ offset, data: files[file]!.slice(offset) }),
+    readRaw: async () => undefined,
+    read: async (_: unknown, file: string, offset: number) =>
+      offset < 0 ? { offset: files[file]!.length, data: '' } : { offset, data: files[file]!.slice(offset) },
   } as unknown as MesosClient;
   return { mesos, calls, launched };
 }
@@ -97,6 +99,31 @@ describe('a job', () => {
     expect(await run(cluster)).toMatchObject({ exitCode: 3, stdout: 'done\n', stderr: 'bad\n' });
     expect(cluster.launched).toHaveLength(1);
     expect(cluster.calls.map(({ type }) => type)).toEqual(['DECLINE', 'ACCEPT', 'TEARDOWN', 'UNKNOWN']);
+  });
+
+  describe.each<[string, Partial<MesosClient>]>([
+    ['dropped', { readRaw: async (_sandbox, _file, offset) => ({ offset: offset + 5, data: Buffer.from('x') }) }],
+    ['unreachable', { readRaw: () => Promise.reject(new Error('unreachable')) }],
+    [
+      'removed',
+      {
+        readRaw: async (_sandbox, _file, offset) => ({ offset, data: Buffer.from(offset === 0 ? 'x' : '') }),
+        read: async () => ({ offset: 0, data: '' }),
+        modifiedAt: async () => undefined,
+      },
+    ],
+  ])('whose output is %s', (word, agent) => {
+    const runTo = (ending: Ending) => run({ mesos: { ...master([offer('a', 2)], [ending]).mesos, ...agent } });
+
+    it('is an error instead of a success', async () => {
+      const lost = { code: 'JOB_OUTPUT_LOST', message: expect.stringContaining(word) };
+      await expect(runTo({ state: 'TASK_FINISHED' })).rejects.toMatchObject(lost);
+    });
+
+    it('keeps the exit code of its own failure', async () => {
+      const result = await runTo({ state: 'TASK_FAILED', message: 'Command exited with status 3' });
+      expect(result).toMatchObject({ exitCode: 3, stderr: expect.stringContaining(word) });
+    });
   });
 
   it('takes the next offer when the first is gone', async () => {

@@ -8,6 +8,7 @@ import { apply, emptyRecords, findTask } from '../../../src/embedded/mesos-agent
 import { followTask, type TaskUpdate } from '../../../src/embedded/mesos-agent/tasks/lifecycle.ts';
 import type { TaskSpec } from '../../../src/embedded/mesos-agent/tasks/task-spec.ts';
 import { startTask } from '../../../src/embedded/mesos-agent/tasks/tasks.ts';
+import { defaultBudgets } from '../../../src/protocols/budgets.ts';
 import type { CommandEnd } from '../../../src/protocols/mesos/task-record.ts';
 import { silentLogger } from '../../../src/support/logger.ts';
 import { withResolvers } from '../../../src/support/settle.ts';
@@ -50,7 +51,7 @@ function launch(flags = { httpCommandExecutor: true }) {
   const clock = createManualClock();
   const agent = {
     context: { appClock: clock, log: silentLogger, env: {} },
-    flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, ...flags },
+    flags: { workDir, advertiseIp: '127.0.0.1', runsProcesses: true, budgets: defaultBudgets, ...flags },
     journal,
     tools: {
       clock,

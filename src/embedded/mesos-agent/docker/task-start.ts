@@ -38,7 +38,7 @@ export async function startContainer(
   const sizes = await logSizes(spec.directory);
   const described = describe(labelsOf(task, sizes));
   const { HostConfig } = described.request;
-  HostConfig.LogConfig = limitedLogs(HostConfig.LogConfig, docker.logBytes);
+  HostConfig.LogConfig = limitedLogs(HostConfig.LogConfig, spec.outputBytes);
   if (isNodeNetwork(described.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
   const launched = launch(task, described, killed, onPrepared);
   try {

@@ -7,8 +7,8 @@ import { outputNames, trimOutput } from './trim.ts';
 
 /** Keeps the `stdout` and `stderr` of running tasks within their budget. Tasks that write nothing cost no CPU time. */
 export interface OutputBudget {
-  /** The sandbox need not exist yet. */
-  watch(sandbox: string): void;
+  /** The sandbox need not exist yet. @param bytes replaces the usual budget */
+  watch(sandbox: string, bytes?: number): void;
   /** Call it when the task has ended: checks its files a last time. */
   finish(sandbox: string): void;
   close(): void;
@@ -46,9 +46,9 @@ const retryMs = 1000;
 export function createOutputBudget(options: Options): OutputBudget {
   const sandboxes = new Map<string, Output[]>();
   return {
-    watch(sandbox) {
+    watch(sandbox, bytes = options.bytes) {
       if (sandboxes.has(sandbox)) return;
-      const outputs = outputNames.map((name) => newOutput(options, join(sandbox, name)));
+      const outputs = outputNames.map((name) => newOutput({ ...options, bytes }, join(sandbox, name)));
       sandboxes.set(sandbox, outputs);
       for (const output of outputs) checkAfter(output, busyMs);
     },

@@ -30,6 +30,8 @@ export interface TaskSpec {
   ignoresPolicy: boolean;
   /** How long it has to end if neither a kill nor the task has a policy; undefined: as long as Mesos gives it. */
   usualGraceMs: number | undefined;
+  /** The budget for each of `stdout` and `stderr`, and for Docker's copy of both. */
+  outputBytes: number;
   /** Whether the framework accepts TASK_KILLING. */
   tellsKilling: boolean;
 }

@@ -1,5 +1,6 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
 import { join } from 'node:path';
+import { outputBytesOf } from '../../../protocols/budgets.ts';
 import { readSettings } from '../../../protocols/server-settings.ts';
 import { type Agent, agentIdOf, environmentOf, sendToMaster } from '../agent.ts';
 import { processTask } from '../processes/process-task.ts';
@@ -53,7 +54,7 @@ function follow(
 ): Promise<void> {
   const { journal, runs, tools, docker, outputBudget } = agent;
   const spec = specOf(agent, task, executor);
-  outputBudget.watch(spec.directory);
+  outputBudget.watch(spec.directory, spec.outputBytes);
   const run = followTask({
     task,
     spec,
@@ -126,6 +127,7 @@ function specOf(agent: Agent, task: AgentTask, executor: AgentExecutor): TaskSpe
     // In its default form, the real command executor ignores it.
     ignoresPolicy: !nested && !flags.httpCommandExecutor && !isDockers(info),
     usualGraceMs: isDockers(info) ? flags.docker?.graceMs : undefined,
+    outputBytes: outputBytesOf(info, flags.budgets),
     tellsKilling: hasCapability(framework, 'TASK_KILLING_STATE'),
   };
 }
