@@ -22,7 +22,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
   return withClusterLock(
     records.paths,
     name,
-    { doing: 'devcluster down', wait: options.wait, signal: context.signal, freesSpace: !options.keepData },
+    { doing: 'devcluster down', wait: options.wait, signal: context.signal, freesSpace: true },
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
       const isListed = (await records.names()).includes(name);

@@ -117,7 +117,12 @@ async function change(
   work: (cluster: OpenCluster) => Promise<PlannedRecord>,
 ): Promise<LifecycleResult> {
   await refuseOthersFolder(context.records.paths);
-  const lock = { doing: `devcluster ${doing}`, wait: options.wait, signal: context.signal };
+  const lock = {
+    doing: `devcluster ${doing}`,
+    wait: options.wait,
+    signal: context.signal,
+    freesSpace: doing === 'stop',
+  };
   return withClusterLock(context.records.paths, name, lock, async () => {
     const begun = performance.now();
     const cluster = await openCluster(context, name);

@@ -10,7 +10,7 @@ export interface LockOptions {
   /** Wait until it is free instead of failing at once. */
   wait: boolean;
   signal?: AbortSignal | undefined;
-  /** The work frees space, so it runs without the lock if the disk is too full for one and nobody holds any. */
+  /** The work frees space or stops writers, so it runs without the lock if the disk is too full for one and nobody holds any. */
   freesSpace?: boolean;
 }
 

@@ -9,7 +9,7 @@ import type { ClusterPlan, NodeSite, Site } from '../plan/types.ts';
 import { type StatePaths, statePaths } from '../runtime/paths.ts';
 import { type Build, describeBuild, thisBuild } from '../support/build.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
-import { makeFolder, readTextIfExists, writeFileAtomic } from '../support/files.ts';
+import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '../support/files.ts';
 import { removeTree } from '../support/remove-tree.ts';
 import { useServicesOf } from './credentials.ts';
 import type { ClusterOwner } from './owner.ts';
@@ -89,9 +89,15 @@ export function createRecords(env: Readonly<Record<string, string | undefined>>)
     },
     async write(record) {
       if (record.plan) useServicesOf(record.plan, paths.cluster(record.name));
+      const json = `${JSON.stringify({ ...record, writtenBy: thisBuild() })}\n`;
       try {
         await makeFolder(paths.cluster(record.name).folder);
-        await writeFileAtomic(fileOf(record.name), `${JSON.stringify({ ...record, writtenBy: thisBuild() })}\n`);
+        await writeFileAtomic(fileOf(record.name), json).catch((error: unknown) => {
+          // `stop` and `down --keep-data` must work on a full disk.
+          const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCode(error) ?? '');
+          if (!isFull || !['stopped', 'kept'].includes(record.phase)) throw error;
+          overwriteJson(fileOf(record.name), json);
+        });
       } catch (error) {
         throw stateError(error, paths.cluster(record.name).folder);
       }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import {
+  appendFileSync,
   closeSync,
   constants,
   existsSync,
@@ -9,6 +10,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
   writeSync,
 } from 'node:fs';
@@ -59,6 +61,17 @@ export function overwriteText(path: string, text: string): void {
   } finally {
     closeSync(file);
   }
+}
+
+/**
+ * Overwrites a JSON file in place, which needs no free inode. The file first grows by spaces, so that a full disk leaves
+ * its old content valid.
+ */
+export function overwriteJson(path: string, json: string): void {
+  const bytes = Buffer.from(json);
+  const { size } = statSync(path);
+  appendFileSync(path, Buffer.alloc(Math.max(0, bytes.length - size), ' '));
+  writeFileSync(path, Buffer.concat([bytes, Buffer.alloc(Math.max(0, size - bytes.length), ' ')]), { flag: 'r+' });
 }
 
 /** Others may create and remove the same folders at the same time, but not forever. */

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
@@ -104,6 +104,22 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     disk.free();
     await place.json('trash', 'restore', '/data/db');
     expect(await read()).toBe(id);
+  });
+
+  it.each([
+    ['stop', [], 'stopped'],
+    ['down', ['--keep-data'], 'kept'],
+  ])('`%s` keeps the data of a cluster when no inode is left', async (command, options, phase) => {
+    const other = ['-c', 'kept'];
+    await place.json('up', ...other, '--nodes', '1', '--only', 'zookeeper,mesos-master,mesos-agent');
+    disk.fill('inodes');
+    // Another program takes each inode that becomes free.
+    const refill = setInterval(() => disk.fill('inodes'), 1);
+    const { code, stderr } = await place.run(command, ...other, ...options).finally(() => clearInterval(refill));
+    const record = JSON.parse(readFileSync(join(disk.outside, 'devcluster/kept/cluster.json'), 'utf8'));
+    disk.free();
+    await place.json('down', ...other);
+    expect([code, record.phase], stderr).toEqual([0, phase]);
   });
 
   it('removes a cluster when there is no inode left for its lock', async () => {

@@ -1,7 +1,10 @@
 import { down, downAll } from '../../cluster/down.ts';
+import { isPlanned } from '../../cluster/record.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { sleep } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
 import { clusterContext, clusterName, warnOfHiddenName } from '../open-cluster.ts';
+import { isInForeground } from '../terminal/foreground.ts';
 
 /** `down` */
 export async function run(context: Context<'down'>): Promise<void> {
@@ -11,6 +14,7 @@ export async function run(context: Context<'down'>): Promise<void> {
     if (context.globals.cluster !== undefined)
       throw new DevclusterError('usage', 'USAGE', "--all and -c can't be used together", { hint: 'Leave one out.' });
     const names = await clusters.records.names();
+    await warnOfDataLoss(context, names);
     const removed = await downAll(clusters, options);
     const hadData = names.length > 0 && !options.keepData;
     const none = `There was no cluster.${hadData ? ` The kept data of ${names.join(', ')} is deleted.` : ''}`;
@@ -19,9 +23,33 @@ export async function run(context: Context<'down'>): Promise<void> {
   }
   const name = await clusterName(context);
   await warnOfHiddenName(context, name);
+  await warnOfDataLoss(context, [name]);
   const before = await clusters.records.read(name).catch(() => undefined);
   const removed = await down(clusters, name, options);
   context.output.result({ name, removed }, describeRemoval(name, removed, before?.phase === 'kept', options.keepData));
+}
+
+/** How long a user has to press Ctrl-C; the help of `down` states it. */
+const graceSeconds = 5;
+
+/** Names the data that is about to be deleted, and waits. It never reads input, since scripts run in terminals too. */
+async function warnOfDataLoss(context: Context<'down'>, names: readonly string[]): Promise<void> {
+  const { globals, options, progress, signal } = context;
+  if (options.keepData || globals.yes || globals.json || globals.quiet || !isInForeground()) return;
+  const { describeStoredData } = await import('../../operations/trash/stored-data.ts');
+  const describe = async (name: string) => {
+    const record = await clusterContext(context).records.read(name);
+    const data = isPlanned(record) ? await describeStoredData(record, signal) : [];
+    return data.length > 0 ? [`removing '${name}' deletes ${data.join(', and ')}`] : [];
+  };
+  // A cluster in any state must be removable, also with a damaged record.
+  const losses = (await Promise.all(names.map((name) => describe(name).catch(() => [])))).flat();
+  if (losses.length === 0) return;
+  for (const loss of losses) progress.warn(loss);
+  progress.note(
+    `To keep the data, press Ctrl-C within ${graceSeconds} seconds and add --keep-data. --yes skips this wait.`,
+  );
+  await sleep(graceSeconds * 1000, signal);
 }
 
 export function describeRemovals(names: readonly string[], keepData: boolean): string {

@@ -17,7 +17,8 @@ import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.
 const stopNote = join('meta', 'stopped-with-tasks');
 
 export async function noteStop(workDir: string): Promise<void> {
-  await writeFile(join(workDir, stopNote), '').catch(ignoreMissing);
+  // A full disk must not keep a node from stopping.
+  await writeFile(join(workDir, stopNote), '').catch(() => {});
 }
 
 /** Removes the note. @returns whether there was one; it is only valid for one start */

@@ -1,0 +1,35 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseVolume } from '../../apps/trash/volumes.ts';
+import { keptOn } from '../../cluster/kept-on.ts';
+import type { PlannedRecord } from '../../cluster/record.ts';
+import { readTrashes } from '../../cluster/trash.ts';
+import { valueOr } from '../../support/errors.ts';
+
+/** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
+export async function describeStoredData({ plan, phase }: PlannedRecord, signal: AbortSignal): Promise<string[]> {
+  const nodes = await readTrashes(plan, signal);
+  const volumes = nodes.flatMap((node) => (node.workDir ? listFilledVolumes(node.workDir) : node.volumes));
+  const trashed = nodes.flatMap(({ entries }) => entries).filter(({ bytes }) => bytes !== 0);
+  // Marathon knows the volumes of agents in Docker that can't list them, unless the cluster is down.
+  const unlisted = nodes.filter(({ workDir, state }) => !workDir && state !== 'ready').map(({ node }) => node);
+  const isDown = phase === 'stopped' || phase === 'kept';
+  const others = unlisted.length > 0 && !isDown ? await keptOn(plan, unlisted) : [];
+  const kinds = {
+    'the persistent volumes of': [...volumes.map(ownerOf), ...others],
+    'the trash with the data of': trashed.map(({ volume }) => ownerOf(volume)),
+    'any persistent volumes and trash on the stopped': isDown ? unlisted : [],
+  };
+  return Object.entries(kinds).flatMap(([kind, names]) =>
+    names.length > 0 ? `${kind} ${[...new Set(names)].sort().join(', ')}` : [],
+  );
+}
+
+const ownerOf = (volume: string) => parseVolume(volume)?.app ?? volume;
+
+/** The persistence ids of a local agent's volumes that aren't empty. */
+function listFilledVolumes(workDir: string): string[] {
+  const list = (...path: string[]) => valueOr(() => readdirSync(join(workDir, 'volumes', 'roles', ...path)), undefined);
+  // A volume that can't be read may hold data.
+  return (list() ?? []).flatMap((role) => (list(role) ?? []).filter((id) => list(role, id)?.length !== 0));
+}
