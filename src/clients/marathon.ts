@@ -6,6 +6,7 @@ import {
   type ActivityQuery,
   activityRequest,
   definitionRollbackParameter,
+  purposeParameter,
 } from '../protocols/marathon/activity.ts';
 import { explainErrors, explainMessage } from '../protocols/marathon/definition/explain.ts';
 import { findMarathonLeader } from '../protocols/marathon/leader.ts';
@@ -48,6 +49,8 @@ export interface Force {
   force?: boolean;
   /** Tells the embedded Marathon's record that an earlier definition is put, with labels for other files. */
   isDefinitionRollback?: boolean;
+  /** Tells the embedded Marathon why the change is made; see `purposeParameter`. @internal */
+  purpose?: 'rollback' | 'restore';
 }
 
 /** Marathon's REST API, for the real one and the embedded one alike. Errors are {@link DevclusterError}s. */
@@ -129,7 +132,8 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
   const query = (options: Force | undefined, more = '') => {
     const force = options?.force === undefined ? '' : `force=${options.force}`;
     const rollback = options?.isDefinitionRollback ? `${definitionRollbackParameter}=true` : '';
-    const parameters = [more, force, rollback].filter(Boolean).join('&');
+    const purpose = options?.purpose && `${purposeParameter}=${options.purpose}`;
+    const parameters = [more, force, rollback, purpose].filter(Boolean).join('&');
     return parameters ? `?${parameters}` : '';
   };
   const client: MarathonClient = {

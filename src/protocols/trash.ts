@@ -34,6 +34,8 @@ export interface TrashEntry extends Partial<RemovalNote> {
   trashedAt: number;
   /** 0 for an empty volume; absent until it is measured. */
   bytes?: number | undefined;
+  /** Until this time it is not evicted, because a hint has told the user how to get it back. */
+  keptUntil?: number | undefined;
   /** Set from the start of a restore to its end. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
 }

@@ -1,17 +1,20 @@
 import { execFileSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { defaultRemoval } from '../../src/apps/trash/removals.ts';
 import { createClusterContext } from '../../src/cluster/context.ts';
 import type { PlannedRecord } from '../../src/cluster/record.ts';
+import { readTrashes } from '../../src/cluster/trash.ts';
+import { surplusOf } from '../../src/embedded/mesos-agent/trash/eviction.ts';
 import { clusterApps } from '../../src/operations/destination.ts';
 import { restoreApp } from '../../src/operations/trash/restore.ts';
 import { silentProgress } from '../../src/support/progress.ts';
 import { skipped } from '../support/skipped.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import { call, callJson } from './in-process.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
 
@@ -166,6 +169,78 @@ describe('other data', () => {
     const { labels } = await (await open(new AbortController().signal)).destination.marathon.app('/site/app');
     expect(Object.values(labels ?? {}).join()).toContain(git('rev-parse', 'HEAD').toString().slice(0, 7));
   });
+
+  const keeper = (id: string, cmd: string, more: object = {}, containerPath = 'data') => {
+    const container = { type: 'MESOS', volumes: [{ containerPath, mode: 'RW', persistent: { size: 5 } }] };
+    return write('keeper.json', { id, role: 'keep', mem: 16, cmd: `${cmd}; exec sleep 100000`, container, ...more });
+  };
+  const readMarathon = async () => (await open(new AbortController().signal)).destination.marathon;
+
+  test('an app with an empty volume is restored on its node, and `rollback` skips the steps of that', async () => {
+    await keeper('/keep/empty', 'true');
+    await callJson(place, 'deploy', 'keeper.json');
+    const marathon = await readMarathon();
+    const hostOf = async () => (await marathon.app('/keep/empty')).tasks?.[0]?.host;
+    const host = await hostOf();
+    await callJson(place, 'update', '/keep/empty', '--set', 'env.V=2');
+    const restored = await follow(place, await call(place, 'remove', '/keep/empty'), /^trash restore/);
+    expect([await hostOf(), restored.stderr]).toEqual([host, expect.not.stringContaining('has moved')]);
+    await call(place, 'rollback', '/keep/empty');
+    expect((await marathon.app('/keep/empty')).instances).toBe(1);
+  });
+
+  test('a restore to another node says so, and keeps holes and exact times', async () => {
+    const on = (node: string) => ({ constraints: [['node', 'IS', node]] });
+    const inspect = async (index: number) => {
+      const { cluster, marathon } = (await open(new AbortController().signal)).destination;
+      const volume = (await marathon.app('/keep/sparse')).tasks?.[0]?.localVolumes?.[0]?.persistenceId ?? '';
+      const roles = join(cluster.plan.nodes[index]!.site.dataDir, 'mesos-agent/volumes/roles');
+      const { size, blocks, mtimeMs } = await stat(join(roles, 'keep', volume, 'sparse'));
+      return { size, isSparse: blocks < 1000, mtimeMs };
+    };
+    await keeper('/keep/sparse', 'dd if=/dev/null of=data/sparse bs=1048576 seek=20', on('node-1'));
+    await callJson(place, 'deploy', 'keeper.json');
+    const before = await inspect(0);
+    await callJson(place, 'remove', '/keep/sparse');
+    await keeper('/keep/sparse', 'true', on('node-2'));
+    await callJson(place, 'deploy', 'keeper.json');
+    const { stderr } = await call(place, 'trash', 'restore', '/keep/sparse');
+    // Only GNU tar is told to keep fractions of seconds.
+    expect(await inspect(1)).toMatchObject(process.platform === 'linux' ? before : { size: before.size });
+    expect(stderr).toContain('has moved to node-2, so its address changes');
+  });
+
+  test('the hint for a volume that an app no longer has protects the data from eviction, and brings it back', async () => {
+    await keeper('/keep/renamed', 'echo row >> data/rows');
+    await callJson(place, 'deploy', 'keeper.json');
+    await callJson(place, 'remove', '/keep/renamed');
+    await keeper('/keep/renamed', 'echo row >> db/rows', {}, 'db');
+    await callJson(place, 'deploy', 'keeper.json');
+    const refused = await call(place, 'trash', 'restore', '/keep/renamed');
+    const { signal } = new AbortController();
+    const trashes = await readTrashes((await open(signal)).destination.cluster.plan, signal);
+    const wanted = trashes.flatMap(({ entries }) => entries).filter(({ volume }) => volume.startsWith('keep_renamed'));
+    expect(wanted).toHaveLength(1);
+    expect(surplusOf(wanted, { maxAgeMs: 0, maxBytes: 0 }, Date.now() + 3_600_000)).toEqual([]);
+    await follow(place, refused, /^remove/);
+    await follow(place, refused, /^trash restore/);
+    expect((await place.run('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+  });
+
+  test.skipIf(skipped(!noTerminal(), "`down`'s warning", noTerminal() ?? ''))(
+    '`down` in a terminal names the data, also of a stopped node, and Ctrl-C keeps it',
+    async () => {
+      await keeper('/keep/live', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-2']] });
+      await callJson(place, 'deploy', 'keeper.json');
+      await callJson(place, 'stop', 'node-2');
+      const terminal = openTerminal([process.execPath, bin, 'down'], { cwd: place.folder, env: place.environment });
+      await terminal.sees('add --keep-data');
+      terminal.type('\x03');
+      expect(await terminal.ended).toBe(130);
+      expect(terminal.shown).toMatch(/persistent volumes of .*\/keep\/live.*, and the trash with the data of \//);
+      await callJson(place, 'start', 'node-2');
+    },
+  );
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
     await callJson(place, 'remove', '/pods');

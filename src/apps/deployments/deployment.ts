@@ -237,9 +237,11 @@ function endBySight(
 
 function failure(
   code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
-  { result, affected: apps, course: { failedTask }, last: { troubles, isAnswered }, options }: Wait,
+  { result, affected, course: { failedTask, end }, last: { troubles, isAnswered }, options }: Wait,
 ): DevclusterError {
   const { timeoutMs, timeoutSetting = '--timeout', proof } = options;
+  // Marathon may have finished the deployment before it was asked for its apps.
+  const apps = affected.length > 0 ? affected : (end?.apps ?? []);
   const details: FailedDeployment = {
     deployment: result.deploymentId,
     version: result.version,

@@ -7,7 +7,7 @@ import { imagesOf } from '../definitions/definition.ts';
 import { findPod, readApp } from '../find-pod.ts';
 import { describeEnd } from '../troubles/cause.ts';
 import { compareApp, type Difference } from './differences.ts';
-import { shortCommit } from './restore-plan.ts';
+import { commitOf, shortCommit } from './restore-plan.ts';
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
@@ -33,7 +33,7 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);
   // One more, to compare the oldest one with.
   const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
-  const failureOf = await readFailures(marathon, id);
+  const { failureOf } = await readRecord(marathon, id);
   return definitions.slice(0, limit).map((app, i) => {
     const failure = failureOf(app);
     const before = definitions[i + 1];
@@ -77,9 +77,9 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
 
 async function previousVersion(marathon: MarathonClient, current: AppInfo, versions: string[]): Promise<FoundVersion> {
   const { id } = current;
-  const failureOf = await readFailures(marathon, id);
+  const { failureOf, interim } = await readRecord(marathon, id);
   const skipped: FoundVersion['skipped'] = [];
-  for (const version of versions.filter((each) => each < current.version)) {
+  for (const version of versions.filter((each) => each < current.version && !interim.has(each))) {
     const app = await marathon.version(id, version);
     const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo, { ...current })];
     if (changes.every(({ change }) => change === 'none')) continue;
@@ -99,9 +99,9 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
 /** A commit means its own files, rather than uncommitted changes on top of it, and a version that worked if it has one. */
 async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], start: string) {
   if (start.length < 4) return undefined;
-  const failureOf = await readFailures(marathon, id);
+  const { failureOf, interim } = await readRecord(marathon, id);
   let best: { version: string; flaws: number } | undefined;
-  for (const version of versions) {
+  for (const version of versions.filter((each) => !interim.has(each))) {
     const app = await marathon.version(id, version);
     const { commit = '' } = sourceOf(app);
     if (!commit.startsWith(start) && !shortCommit(commit).startsWith(start)) continue;
@@ -112,11 +112,11 @@ async function versionOfCommit(marathon: MarathonClient, id: string, versions: s
   return best?.version;
 }
 
-/** Tells why a version is known to have failed. Without the embedded Marathon's record, none is. */
-async function readFailures(marathon: MarathonClient, id: string) {
+/** Reads why versions have failed, and which were only steps of a restore. Only the embedded Marathon knows either. */
+async function readRecord(marathon: MarathonClient, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
   const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
-  return (app: AppJson | PodJson): string | undefined => {
+  const failureOf = (app: AppJson | PodJson): string | undefined => {
     // Scaling makes a version with the same configuration; a pod doesn't say which.
     const configured =
       ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
@@ -124,6 +124,25 @@ async function readFailures(marathon: MarathonClient, id: string) {
     const failure = changes.find((change) => change.version === configured && change.failure)?.failure;
     return failure && describeEnd(failure);
   };
+  return { failureOf, interim: new Set(changes.map(({ interimVersion }) => interimVersion)) };
+}
+
+/**
+ * Whether an app got its labels back from a rollback that undid the deployment of another commit. Its tasks may have
+ * started from that commit's files.
+ */
+export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJson | PodJson): Promise<boolean> {
+  const { id } = current;
+  const isPod = 'containers' in current;
+  const timeOf = ({ labels }: AppJson | PodJson) => labels?.[sourceLabels.time] ?? '';
+  const changedAt = isPod ? current.version : (current.versionInfo?.lastConfigChangeAt ?? current.version);
+  const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
+  for (const version of versions.filter((each) => each < changedAt)) {
+    const earlier = await (isPod ? marathon.podVersion(id, version) : marathon.version(id, version));
+    if (timeOf(earlier) !== timeOf(current))
+      return timeOf(earlier) > timeOf(current) && commitOf(earlier) !== commitOf(current);
+  }
+  return false;
 }
 
 async function sortedVersions(marathon: MarathonClient, id: string): Promise<string[]> {

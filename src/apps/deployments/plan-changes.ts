@@ -8,6 +8,8 @@ import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definit
 import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
 import { namesPathIn } from '../source/named-paths.ts';
 import { type AppChange, compareApp, type Difference } from './differences.ts';
+import { mayRunUndoneCommit } from './history.ts';
+import { commitOf } from './restore-plan.ts';
 
 /** Definitions, and what deploying them changes. */
 export interface PlannedChanges<D extends Definitions> {
@@ -36,11 +38,12 @@ export async function planChanges<D extends Definitions>(
     ...(await Promise.all(definitions.groups.map((group) => groupChanges(marathon, group, current)))).flat(),
   ];
   const changes = new Map(appChanges.map((each) => [each.id, each]));
+  const rolledBack = await findRolledBack(marathon, definitions, current);
   const kept = mapApps(definitions, (app, id) => {
     const [change, running] = [changes.get(id), current.get(id)];
     const renamed = change && running ? renamedImages(change, running, built) : [];
     const same = renamed.reduce((each, { before, after }) => replaceImage(each, after, before), app);
-    if (running && isStale(same)) {
+    if (running && (isStale(same) || rolledBack.has(id))) {
       const after = new Date().toISOString();
       const renewed: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after };
       changes.set(id, { id, change: 'update', differences: [...(change?.differences ?? []), renewed] });
@@ -51,6 +54,21 @@ export async function planChanges<D extends Definitions>(
     return withSourceOf(same, running);
   });
   return { definitions: kept, changes: [...changes.values()] };
+}
+
+/** The apps whose labels name the present files of their folder, although their tasks may run other ones. */
+async function findRolledBack(marathon: MarathonClient, definitions: Definitions, current: Running) {
+  const { sources } = definitions;
+  const found = new Set<string>();
+  const check = async ({ id, definition }: ReturnType<typeof allApps>[number]) => {
+    const running = current.get(id);
+    if (!running || !sources || !namesPathIn(sources, definition)) return;
+    const commit = commitOf(running);
+    const isSameCommit = commit !== undefined && commit === commitOf(definition as unknown as AppInfo);
+    if (isSameCommit && (await ifFound(mayRunUndoneCommit(marathon, running)))) found.add(id);
+  };
+  await Promise.all(allApps(definitions).map(check));
+  return found;
 }
 
 /**

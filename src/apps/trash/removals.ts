@@ -64,12 +64,14 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
 }
 
 /**
- * What `trash restore APP` takes: an unfinished restore, or else the newest removal. After a restore there is none, so
- * that repeating the command doesn't replace the data again.
+ * What `trash restore APP` takes: an unfinished restore, or else the newest removal, one with data if possible. After a
+ * restore there is none, so that repeating the command doesn't replace the data again.
  */
 export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
-  const own = removals.filter((each) => each.app === app && (hasData(each) || each.reason === 'replaced'));
-  return own.find(({ isUnfinished }) => isUnfinished) ?? (own[0]?.reason === 'removed' ? own[0] : undefined);
+  const own = removals.filter((each) => each.app === app);
+  const restoredAt = own.findIndex(({ reason }) => reason === 'replaced');
+  const sinceRestore = restoredAt < 0 ? own : own.slice(0, restoredAt);
+  return own.find(({ isUnfinished }) => isUnfinished) ?? sinceRestore.find(hasData) ?? sinceRestore[0];
 }
 
 /**

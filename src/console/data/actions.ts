@@ -1,3 +1,4 @@
+import { purposeParameter } from '../../protocols/marathon/activity.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { readDeployments } from './marathon.ts';
 import { RequestError, sendJson } from './requests.ts';
@@ -97,7 +98,7 @@ export function stopDeployment(id: string): Promise<unknown> {
 
 /** Reverts a deployment by starting another one. */
 export function undoDeployment(id: string): Promise<unknown> {
-  return sendJson('DELETE', `marathon/v2/deployments/${id}`);
+  return sendJson('DELETE', `marathon/v2/deployments/${id}?${purposeParameter}=rollback`);
 }
 
 export type NodeAction = 'kill' | 'pause' | 'resume' | 'partition' | 'heal' | 'start';

@@ -39,7 +39,7 @@ export async function restore(current: StoredVersion, version: string): Promise<
   if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
 }
 
-/** Reverts a deployment, and corrects the labels that Marathon restores with apps that run from a folder. */
+/** Reverts a deployment, and warns of apps whose folder may have other files than their restored version. */
 export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
   const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
   await perform(`${title}: the previous state is being restored`, async () => {
@@ -51,11 +51,7 @@ export async function undo(deployment: string, ids: readonly string[], title: st
       const path = restored && labelledFolder(restored, current);
       if (!restored || path === undefined || commitOf(restored) === commitOf(current)) continue;
       const plan = planRestore(current, restored, { path }, new Date());
-      if (plan.kind === 'stored') continue;
-      if (plan.mismatch) warn(plan.mismatch);
-      // Replacing a deployment of several apps would leave the others half done.
-      if (ids.length === 1)
-        await (isPod ? replacePod : replaceApp)(current.id, JSON.stringify(plan.definition), true, relabelling);
+      if (plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
     }
   });
 }

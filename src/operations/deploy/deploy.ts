@@ -13,7 +13,7 @@ import type { OperationContext } from '../context.ts';
 import { type Destination, evidenceAt } from '../destination.ts';
 import { whileItExists } from '../removed-cluster.ts';
 import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
-import { restorersOf, rollBack } from './rollback.ts';
+import { readSnapshot, rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { afterAcceptance, submitChange } from './submit-change.ts';
 
@@ -71,7 +71,7 @@ export async function runDeployment(
 ): Promise<Deployed> {
   const { marathon, own, cluster } = destination;
   const [step] = context.progress.steps([deployment.title]);
-  const before = options.rollback ? await restorersOf(marathon) : undefined;
+  const before = options.rollback ? await readSnapshot(marathon) : undefined;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + Math.max(0, timeoutMs - (destination.timeout?.restart() ?? 0));
   const goesOn = `'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;

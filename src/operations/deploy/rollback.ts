@@ -1,32 +1,18 @@
-import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { deployAndWait, type FailedDeployment, isFailedDeployment } from '../../apps/deployments/deployment.ts';
 import { removalOf } from '../../apps/deployments/removal.ts';
-import { planRestore, type SourceMismatch, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
-import type { Change } from '../../apps/deployments/unlocked-change.ts';
+import { planRestore } from '../../apps/deployments/restore-plan.ts';
+import { planUndo, type Snapshot } from '../../apps/deployments/rollback-plan.ts';
 import { findSourceFolder } from '../../apps/source/folder.ts';
 import type { Trouble } from '../../apps/troubles/trouble.ts';
-import type { AppInput, MarathonClient } from '../../clients/marathon.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { type Destination, evidenceAt } from '../destination.ts';
 
-/** An app or pod as it was before a deployment. */
-interface Restorer {
-  stored: StoredVersion;
-  change: Change;
-}
-
-/** How to restore each existing app and pod. */
-export async function restorersOf(marathon: MarathonClient): Promise<Map<string, Restorer>> {
+export async function readSnapshot(marathon: MarathonClient): Promise<Snapshot> {
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
-  const restorers = [
-    ...apps.map(
-      (app): Restorer => ({ stored: app, change: (force) => marathon.restoreVersion(app.id, app.version, force) }),
-    ),
-    ...pods.map(({ spec }): Restorer => ({ stored: spec, change: (force) => marathon.putPod({ ...spec }, force) })),
-  ];
-  return new Map(restorers.map((each) => [each.stored.id, each]));
+  return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
 }
 
 /** Restores what ran before a failed deployment. @returns its error, with the result of the rollback */
@@ -34,7 +20,7 @@ export async function rollBack(
   context: OperationContext,
   destination: Destination,
   error: DevclusterError & { details: FailedDeployment },
-  before: ReadonlyMap<string, Restorer>,
+  before: Snapshot,
   limits: { timeoutMs: number; stayUpMs: number },
 ): Promise<DevclusterError> {
   const { kind, message, details } = error;
@@ -44,10 +30,9 @@ export async function rollBack(
   const [step] = context.progress.steps(['roll back']);
   const waiting: string[] = [];
   const run: Run = (apps, change) => awaitRestored(context, destination, { apps, change, waiting, ...limits });
-  const { relabelled, mismatches } = await withOtherFiles(marathon, details.apps, before);
-  const files = mismatches.map((each) => `${each.message}. ${each.hint}`);
+  const files = await describeOtherFiles(details.apps, before);
   try {
-    await revert(marathon, details, before, relabelled, run);
+    await revert(marathon, details, before, run);
     step?.done();
     const restored = files.length > 0 ? 'The earlier definition' : 'What ran before';
     const again = waiting.length > 0 ? `${restored} is restored, but waits. ${waiting}` : `${restored} runs again`;
@@ -63,51 +48,27 @@ export async function rollBack(
 
 type Run = (apps: readonly string[], change: () => Promise<DeploymentResult>) => Promise<true>;
 
-/** The earlier definitions of those apps whose folders have other files now, with labels that say so. */
-async function withOtherFiles(marathon: MarathonClient, ids: readonly string[], before: ReadonlyMap<string, Restorer>) {
-  const now = await restorersOf(marathon).catch(() => undefined);
-  const relabelled: AppInput[] = [];
-  const mismatches: SourceMismatch[] = [];
-  for (const { stored } of ids.flatMap((id) => before.get(id) ?? [])) {
-    const current = now?.get(stored.id)?.stored;
-    const plan = planRestore(current, stored, await findSourceFolder(stored, current), new Date());
-    if (plan.kind === 'stored') continue;
-    relabelled.push(plan.definition);
-    if (plan.mismatch) mismatches.push(plan.mismatch);
+/** Says which apps' folders don't have the files of their earlier versions, and how to get those. */
+async function describeOtherFiles(ids: readonly string[], before: Snapshot): Promise<string[]> {
+  const sentences: string[] = [];
+  for (const stored of ids.flatMap((id) => before.get(id) ?? [])) {
+    const plan = planRestore(undefined, stored, await findSourceFolder(stored), new Date());
+    if (plan.kind === 'relabelled' && plan.mismatch) sentences.push(`${plan.mismatch.message}. ${plan.mismatch.hint}`);
   }
-  return { relabelled, mismatches };
+  return sentences;
 }
 
-/** Cancels the deployment. Marathon restores the old labels with that, so `relabelled` replaces its result. */
-async function revert(
-  marathon: MarathonClient,
-  { apps, deployment }: FailedDeployment,
-  before: ReadonlyMap<string, Restorer>,
-  relabelled: readonly AppInput[],
-  run: Run,
-): Promise<void> {
-  const relabellings = changesOf(marathon, { apps: [...relabelled], groups: [] });
-  const relabelling = { force: true, isDefinitionRollback: true };
-  const others = apps.filter((app) => !relabelled.some(({ id }) => id === app));
-  const cancel = async () => (await marathon.cancelDeployment(deployment))!;
-  try {
-    if (others.length === 0) await ifFound(cancel());
-    // Marathon may be done at once, so its events are read from before the request on.
-    else if (!(await ifFound(run(apps, cancel))))
-      // If tasks began to run and ended later, Marathon has already finished the deployment.
-      for (const app of others) {
-        const change = before.get(app)?.change ?? (await removalOf(marathon, app));
-        await run([app], () => change({ force: true }));
-      }
-    for (let next = relabellings.shift(); next; next = relabellings.shift()) {
-      const { change } = next;
-      await run(next.apps, () => change(relabelling));
-    }
-  } catch (failure) {
-    // The labels must be true even if the apps don't run.
-    for (const { change } of relabellings) await change(relabelling);
-    throw failure;
-  }
+/** Cancels the deployment or, if Marathon has finished it, undoes its changes. */
+async function revert(marathon: MarathonClient, failed: FailedDeployment, before: Snapshot, run: Run): Promise<void> {
+  const cancel = async () => (await marathon.cancelDeployment(failed.deployment, { purpose: 'rollback' }))!;
+  if (await ifFound(run(failed.apps, cancel))) return;
+  const options = { force: true, purpose: 'rollback' } as const;
+  const { added, apps, pods } = planUndo(failed.apps, before, await readSnapshot(marathon));
+  // Added apps go first, since they may hold ports and resources that the earlier ones need.
+  for (const id of added) await run([], async () => (await removalOf(marathon, id))(options));
+  const others = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
+  if (others.length > 0) await run(others, () => marathon.putApps(apps, options));
+  for (const pod of pods) await run([pod.id], () => marathon.putPod(pod, options));
 }
 
 interface Restoring {

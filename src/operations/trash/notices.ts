@@ -1,6 +1,6 @@
 import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
 import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/loss.ts';
-import { defaultRemoval } from '../../apps/trash/removals.ts';
+import { defaultRemoval, hasData } from '../../apps/trash/removals.ts';
 import { declaredVolumes, volumesOf } from '../../apps/trash/volumes.ts';
 import { type NodeTrash, readTrashes } from '../../cluster/trash.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
@@ -65,7 +65,7 @@ export async function noteEarlierData(
   for (const { id } of apps) {
     const removal = defaultRemoval((await readTrash({ plan: cluster.plan, marathon }, id, signal)).removals, id);
     if (removal?.isUnfinished) progress.warn(`The restore of ${id} is unfinished; ${restoreCommand(id)} finishes it.`);
-    else if (removal && !existing.includes(id))
+    else if (removal && hasData(removal) && !existing.includes(id))
       progress.note(`${id} starts empty. Its earlier data is in the trash; ${restoreCommand(id)} brings it back.`);
   }
 }

@@ -2,6 +2,7 @@
  * Restores a removal: marks its entries, lets Marathon create the app's volumes, stops the app, swaps the data in, and
  * starts the app. Each step can be repeated, and the marks say what is done, so running it again finishes it.
  */
+import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { definitionOf } from '../../apps/definitions/answers.ts';
 import { isPod } from '../../apps/definitions/definition.ts';
 import { planRestore, type StoredVersion } from '../../apps/deployments/restore-plan.ts';
@@ -21,6 +22,7 @@ import {
   setPaused,
   swapEntry,
 } from '../../cluster/trash.ts';
+import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -49,6 +51,8 @@ interface Restore {
   trash: ClusterTrash;
   removal: Removal;
 }
+
+const keptForHintMs = 24 * 3_600_000;
 
 /** The app as Marathon has it. */
 interface Current {
@@ -107,10 +111,15 @@ async function prepare(restore: Restore): Promise<RestoreMark> {
   const holders = current ? holdersOf(app, trash.nodes, current) : [];
   const names = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
   const lacking = entries.map(({ volume }) => parseVolume(volume)?.name ?? '').find((name) => !names.includes(name));
-  if (lacking !== undefined)
+  if (lacking !== undefined) {
+    // The removal that the hint recommends would make this one old enough to be evicted.
+    const keptUntil = Date.now() + keptForHintMs;
+    for (const { node, ...entry } of entries)
+      await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} has no persistent volume '${lacking}' any more`, {
-      hint: `\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too.`,
+      hint: `\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
     });
+  }
   const earlier = entries.find((entry) => entry.restore)?.restore;
   // Marathon chooses which stopped instances it starts, so all of them have to run.
   const counts = [instancesIn(removal), earlier?.instances, current?.instances, holders.length];
@@ -127,7 +136,7 @@ async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
   const assigned = assignVolumes(entries, holders);
   if (!assigned) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
-  const stop = { title: `stop ${removal.app}`, apps: [], change: scaling(restore, current, 0) };
+  const stop = { title: `stop ${removal.app}`, apps: [], change: asInterim(scaling(restore, current, 0)) };
   await runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true });
   const replaced = { removedAt: mark.startedAt, volumes: assigned.size, definition: current.definition };
   await inStep(progress, `restore the data of ${removal.app}`, async () => {
@@ -137,6 +146,11 @@ async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
       await swapEntry(trashOn(trash, node), id, { volume, replaced }, options.timeoutSeconds * 1000, signal);
     }
   });
+  const moves = entries.filter(({ id, node }) => assigned.get(id)?.node !== node);
+  if (moves.length === 0) return;
+  const targets = [...new Set(moves.map(({ id }) => assigned.get(id)?.node))].join(', ');
+  const lookUp = isWithin(removal.app, catalogGroup) ? '`devcluster env` prints its URL' : '`devcluster apps` shows it';
+  progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${lookUp}`);
 }
 
 /** Leaves only one copy of an entry, on that node: the others would be outdated as soon as the app runs. */
@@ -159,7 +173,9 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
   const wanted = instancesIn(removal);
   const before = await readCurrent(restore);
   if (!before || holdersOf(removal.app, trash.nodes, before).length < wanted) {
-    const change = before ? scaling(restore, before, Math.max(wanted, before.instances)) : await creation(restore);
+    const change = before
+      ? asInterim(scaling(restore, before, Math.max(wanted, before.instances)))
+      : await creation(restore);
     const submitted = submitChange(change, own.isAbandoned, options.force === true);
     await byDeadline(submitted, deadline + graceMs, () => changeUnansweredWithin(timeoutMs));
   }
@@ -237,6 +253,11 @@ function scaling({ destination: { marathon } }: Restore, current: Current, insta
   if (current.instances === instances) return (force) => marathon.putApps([], force);
   if (isPod(definition)) return (force) => marathon.putPod(withInstances(definition, instances), force);
   return (force) => marathon.patchApp(definition.id, { instances }, force);
+}
+
+/** Marks a change as a step that `rollback` must not return to. */
+function asInterim(change: Change): Change {
+  return (force) => change({ ...force, purpose: 'restore' });
 }
 
 function withInstances(definition: AppInput, instances: number): AppInput {

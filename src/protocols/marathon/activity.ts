@@ -13,6 +13,12 @@ export const lastLinePath = '/devcluster/last-line';
  */
 export const definitionRollbackParameter = 'devclusterRollback';
 
+/**
+ * A query parameter for changes of apps, pods and deployments, which upstream ignores. A `rollback` keeps the tasks that
+ * still run the restored definition. A `restore` is an intermediate step of `trash restore`.
+ */
+export const purposeParameter = 'devclusterPurpose';
+
 /** A change of an app or pod. */
 export interface ChangeActivity {
   type: 'deployment' | 'rollback' | 'restart' | 'scaling' | 'removal';
@@ -23,6 +29,8 @@ export interface ChangeActivity {
   commit?: string;
   /** Set if a rollback didn't restore the files; `commit` is that of the files that run. */
   isDefinitionOnly?: true;
+  /** The app's new version, if it is only an intermediate step of `trash restore`. */
+  interimVersion?: Timestamp;
   deployment?: string;
   /** As Marathon reports it; absent if unknown. */
   state?: 'running' | 'succeeded' | 'cancelled';

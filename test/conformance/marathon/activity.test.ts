@@ -180,3 +180,30 @@ test('crashes are counted with their last line, without secrets; the next leader
   expect(await entriesOf('/w1')).toEqual([]);
   expect(await entriesOf('/w2')).toHaveLength(1);
 });
+
+test("the time in which no Marathon led doesn't count as a task's uptime, but the time before does", async () => {
+  const outage = join(secrets, 'second-outage');
+  const cmd = `until [ -e ${outage} ]; do sleep 0.05; done; exit 6`;
+  onTestFinished(() => {
+    aheadMs = 0;
+  });
+  await put('/stopped/old', { cmd, backoffSeconds: 300 });
+  await isDone();
+  aheadMs = 61_000;
+  await mesos.restartMarathon();
+  aheadMs = 0;
+  await put('/stopped/young', { cmd, backoffSeconds: 300 });
+  await isDone();
+  await mesos.restartMarathon(() => {
+    aheadMs = 61_000;
+  });
+  await writeFile(outage, '');
+  const failures = [];
+  for (const id of ['/stopped/old', '/stopped/young']) {
+    await hasCrashed(id, 6, 1);
+    failures.push((await appHistory(client(), id, 1))[0]?.failure);
+  }
+  await client().removeGroup('/stopped', force);
+  await isDone();
+  expect(failures).toEqual([undefined, 'exited with 6']);
+});

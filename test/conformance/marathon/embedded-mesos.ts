@@ -22,8 +22,8 @@ export interface MesosForTests {
   readonly agentFolder: string;
   /** `http://host:port` of the master. */
   readonly masterUrl: string;
-  /** Ends this Marathon and starts another one. */
-  restartMarathon(): Promise<MarathonForTests>;
+  /** Ends this Marathon and starts another one. @param between runs while there is none */
+  restartMarathon(between?: () => void): Promise<MarathonForTests>;
   close(): Promise<void>;
 }
 
@@ -93,8 +93,9 @@ export async function startEmbeddedMesos(
       get marathon() {
         return marathon;
       },
-      async restartMarathon() {
+      async restartMarathon(between) {
         await marathon.stop();
+        between?.();
         marathon = await startMarathon(zk, masters, marathonFlags, given.clock);
         await marathon.service.ready;
         return marathon;

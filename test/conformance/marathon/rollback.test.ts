@@ -22,6 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => mesos.close());
 
+const small = { cpus: 0.01, mem: 8, backoffSeconds: 0, portDefinitions: [] };
 const limits = { timeoutSeconds: 50, stayUpMs: 1 };
 const failureOf = (work: Promise<unknown>) => work.then(() => expect.unreachable()).catch((e: DevclusterError) => e);
 
@@ -43,9 +44,11 @@ async function project(id: string) {
     marathon,
     warnings,
     run,
+    write: (definition: object) => writeFile(join(cwd, 'app.json'), JSON.stringify(definition)),
+    taskIds: async () => (await marathon.app(id)).tasks?.map((task) => task.id),
     async commit(code: string, fields: object = {}) {
-      const cmd = 'cd {{folder}} && echo $(cat code) $WORD > answer && exec sleep 1000';
-      await writeFile(join(cwd, 'app.json'), JSON.stringify({ id, cmd, cpus: 0.01, mem: 8, ...fields }));
+      const cmd = 'cd {{folder}} && ! grep -q crash code && echo $(cat code) $WORD > answer && exec sleep 1000';
+      await writeFile(join(cwd, 'app.json'), JSON.stringify({ id, cmd, ...small, ...fields }));
       await writeFile(join(cwd, 'code'), code);
       git('add', '.');
       git('commit', '-qm', code);
@@ -111,23 +114,58 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     await answers('good one');
   });
 
-  test('is labelled with the files that it runs after `deploy --rollback`, and after a restart', async () => {
-    const { marathon, commit, deploy, follow, answers, label, events } = await project('/failing');
-    const good = await commit('good');
+  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
+    const { marathon, commit, deploy, follow, taskIds, label, events } = await project('/failing');
+    const healthChecks = [
+      { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
+    ];
+    const good = await commit('good', { healthChecks });
     await deploy();
-    const bug = await commit('bug', { cpus: 1000 });
+    const tasks = await taskIds();
+    await commit('crash', { healthChecks });
 
     const error = await failureOf(deploy({ rollback: true }));
     expect(error).toMatchObject({ code: 'ROLLED_BACK', hint: expect.stringContaining('The earlier definition runs') });
-    await answers('bug');
-    expect(await label()).toBe(bug);
-    expect((await events()).slice(2)).toEqual([
-      expect.stringMatching(`^rollback to commit ${good.slice(0, 7)}(: done)?$`),
-      `rollback of the definition (with the files of commit ${bug.slice(0, 7)}): done`,
+    expect([await taskIds(), await label(), await marathon.deployments()]).toEqual([tasks, good, []]);
+    expect((await events()).filter((line) => line.startsWith('rollback'))).toEqual([
+      `rollback to commit ${good.slice(0, 7)}: done`,
     ]);
+    expect(await renewedLabels(await marathon.app('/failing'))).not.toMatchObject({ 'devcluster.commit': good });
     follow(error.hint);
-    expect(await renewedLabels(await marathon.app('/failing'))).toMatchObject({ 'devcluster.commit': good });
+    expect(await renewedLabels(await marathon.app('/failing'))).toBeUndefined();
+  });
+
+  test('gets the right files from the first `deploy` after a rollback that started it from other ones', async () => {
+    const { commit, deploy, follow, answers, taskIds, label } = await project('/restarted');
+    const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
+    const good = await commit('good', { upgradeStrategy });
+    await deploy();
+    await commit('bug', { upgradeStrategy, cpus: 1000 });
+
+    const error = await failureOf(deploy({ rollback: true }));
+    await answers('bug');
+    expect([error.code, await label()]).toEqual(['ROLLED_BACK', good]);
+    follow(error.hint);
     await deploy();
     await answers('good');
+    const tasks = await taskIds();
+    await deploy();
+    expect(await taskIds()).toEqual(tasks);
+  });
+
+  test('in a group, gets back what a finished deployment removed and changed, and loses what that added', async () => {
+    const { marathon, write, deploy } = await project('/shop');
+    const app = (id: string, cmd = 'exec sleep 1000') => ({ id, cmd, ...small });
+    await write({ id: '/shop', apps: [app('cache'), app('same'), app('web')] });
+    await deploy();
+    const same = await marathon.app('/shop/same');
+    await write({ id: '/shop', apps: [app('new'), app('same'), app('web', 'sleep 0.5; exit 3')] });
+
+    expect((await failureOf(deploy({ rollback: true, stayUpMs: 5000 }))).code).toBe('ROLLED_BACK');
+    const apps = (await marathon.apps()).filter(({ id }) => id.startsWith('/shop/'));
+    expect(apps.map(({ id, cmd, tasksRunning }) => [id, cmd, tasksRunning]).sort()).toEqual(
+      ['cache', 'same', 'web'].map((name) => [`/shop/${name}`, 'exec sleep 1000', 1]),
+    );
+    expect((await marathon.app('/shop/same')).version).toBe(same.version);
   });
 });

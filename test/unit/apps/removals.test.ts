@@ -19,3 +19,11 @@ test('what a restore replaces is the newest removal, and joins an earlier attemp
   expect(timeOf(entry(10, { restore }), 30)).toBe(30);
   expect(timeOf(entry(10, { restore: { ...restore, into: 'volume' } }), 30)).toBe(20);
 });
+
+test('an empty removal is restored, unless one with data has come since the last restore', () => {
+  const chosen = (...entries: Located[]) => defaultRemoval(removalsOf(entries), '/db')?.removedAt;
+  const empty = entry(5, { bytes: 0 });
+  expect(chosen(empty)).toBe(5);
+  expect(chosen(entry(1), empty)).toBe(1);
+  expect(chosen(entry(1), entry(3, { reason: 'replaced' }), empty)).toBe(5);
+});

@@ -80,6 +80,14 @@ test('the size limit evicts whole removals, the oldest first, but never the newe
   expect(evicted(1)).toEqual(['oldest', 'its other volume', 'older']);
 });
 
+test('an entry that is kept for the user survives both limits until that time', () => {
+  const entry = { volume: 'v', instance: 'i', reason: 'removed', bytes: 10 } as const;
+  const kept = { ...entry, id: 'kept', removedAt: 0, trashedAt: 0, keptUntil: 2 * dayMs };
+  const entries = [kept, { ...entry, id: 'newer', removedAt: 1.5 * dayMs, trashedAt: 1.5 * dayMs }];
+  const evictedAt = (time: number) => surplusOf(entries, { maxAgeMs: dayMs, maxBytes: 1 }, time);
+  expect([evictedAt(1.5 * dayMs), evictedAt(2 * dayMs)]).toEqual([[], [kept]]);
+});
+
 test('the size limit spares the last removal, even if an earlier one was made while the clock was advanced', () => {
   const entry = { volume: 'v', instance: 'i', reason: 'removed', bytes: 10 } as const;
   const entries = [

@@ -11,7 +11,7 @@ import { parseTaskId } from '../model/ids.ts';
 import { type Instance, launchOf } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 import { isUpgrade } from '../model/versions.ts';
-import { failureOf, provenMs, upMsOf } from './failure.ts';
+import { failureOf, observedUpMs, provenMs } from './failure.ts';
 import { type ActivityLog, add, addRepeat, entriesOf, timeOf, touch } from './log.ts';
 
 /** Turns what happens to apps and pods into entries. */
@@ -22,26 +22,17 @@ const mostMessageLength = 300;
 
 /** Call it when a change is accepted, before its deployment changes any instance. */
 export function recordChange(log: ActivityLog, marathon: Marathon, plan: DeploymentPlan, change: Change): void {
-  const { isRollback = false, isDefinitionRollback = false } = change;
+  const { isRollback = false, isDefinitionRollback = false, purpose } = change;
   const affected = new Set(affectedApps(plan));
   for (const { before, after } of plan.differences) {
     const spec = after ?? before;
     if (!spec || !affected.has(spec.id)) continue;
     if (before) recordFailure(log, marathon, before, true);
-    if (before && after && isDefinitionRollback) continueRollback(log, before, after);
-    const type = typeOfChange(before, after, isRollback || isDefinitionRollback);
+    const type = typeOfChange(before, after, isRollback || isDefinitionRollback || purpose === 'rollback');
     const scope = isDefinitionRollback && { isDefinitionOnly: true as const };
-    add(log, { ...changeTo(spec), type, ...scope, deployment: plan.id, state: 'running' });
+    const interim = purpose === 'restore' && { interimVersion: spec.version };
+    add(log, { ...changeTo(spec), type, ...scope, ...interim, deployment: plan.id, state: 'running' });
   }
-}
-
-/** A rollback whose labels are corrected isn't cancelled: the entry of the correction says how it ends. */
-function continueRollback(log: ActivityLog, before: RunSpec, after: RunSpec): void {
-  const last = changesOf(log, before).at(-1);
-  if (last?.type !== 'rollback' || last.state === 'succeeded') return;
-  if (isUpgrade(before, { ...after, labels: before.labels })) return;
-  delete last.state;
-  touch(log, last);
 }
 
 function typeOfChange(before: RunSpec | undefined, after: RunSpec | undefined, isRollback: boolean) {
@@ -76,8 +67,8 @@ export function recordFailure(log: ActivityLog, marathon: Marathon, spec: RunSpe
 }
 
 /** Without this note, a version would be judged by its crashes alone while it has no task, as after `start`. */
-function recordWorked(log: ActivityLog, marathon: Marathon, spec: RunSpec, instance: Instance): void {
-  if (instance.condition !== 'Running' || upMsOf(marathon, spec, instance) < provenMs) return;
+export function recordWorked(log: ActivityLog, marathon: Marathon, spec: RunSpec, instance: Instance): void {
+  if (instance.condition !== 'Running' || observedUpMs(marathon, spec, instance) < provenMs) return;
   const last = changesOf(log, spec).at(-1);
   if (!last || last.hasWorked) return;
   last.hasWorked = true;
@@ -133,7 +124,7 @@ export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventO
     type: 'crash',
     ...task,
     ...exitCodeOf(message),
-    upMs: upMsOf(marathon, spec, instance),
+    upMs: observedUpMs(marathon, spec, instance),
   });
   return true;
 }

@@ -41,8 +41,15 @@ export function failureOf(
   return waits && isRefused ? 'no node could run it' : undefined;
 }
 
+/** The uptime that this leader has seen. A task may have ended at any time while no Marathon led or its node was away. */
+export function observedUpMs(marathon: Marathon, spec: RunSpec, instance: Instance): number {
+  const now = marathon.sources.now();
+  const awayMs = instance.unreachableSince === undefined ? 0 : now - Date.parse(instance.unreachableSince);
+  return Math.max(0, Math.min(upMsOf(marathon, spec, instance), now - marathon.electedAt) - awayMs);
+}
+
 /** How long an instance's task has run; 0 if it has a health check and has never passed it. */
-export function upMsOf(marathon: Marathon, spec: RunSpec, instance: Instance): number {
+function upMsOf(marathon: Marathon, spec: RunSpec, instance: Instance): number {
   const isChecked = isPod(spec) ? spec.containers.some(({ healthCheck }) => healthCheck) : spec.healthChecks.length > 0;
   const hasPassed = marathon.health.get(instance.id)?.results.every((result) => result?.firstSuccess !== undefined);
   return isChecked && !instance.healthy && !hasPassed ? 0 : ageOf(marathon, instance);

@@ -16,6 +16,7 @@ import { httpCall } from '../../../support/http-client.ts';
 import type { Logger } from '../../../support/logger.ts';
 import type { Network } from '../../../support/network.ts';
 import type { Change } from '../core/changes.ts';
+import { definitionOf } from '../core/specs.ts';
 import type { Marathon } from '../core/state.ts';
 import type { EventContent } from '../events.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
@@ -27,6 +28,7 @@ import {
   recordFailure,
   recordHealth,
   recordStatus,
+  recordWorked,
 } from './apps.ts';
 import { type ActivityLog, add, clear, createLog, entriesOf, touch } from './log.ts';
 import { type AgentList, type KnownNodes, nextLookMs, recordAgents, recordLost, recordPresent } from './nodes.ts';
@@ -123,11 +125,20 @@ export function createRecorder(options: RecorderOptions): Recorder {
       write(state);
     },
     close() {
+      guarded(recordUptimes)(state);
       write(state);
       state.closed.abort();
       for (const cancel of Object.values(state.timers)) cancel?.();
     },
   };
+}
+
+/** The next leader can't tell how long the present tasks have run. */
+function recordUptimes({ activity, marathon }: State): void {
+  for (const instance of marathon().instances.values()) {
+    const spec = definitionOf(marathon(), instance);
+    if (spec) recordWorked(activity, marathon(), spec, instance);
+  }
 }
 
 function takeEvent({ activity, marathon, crashed }: State, event: EventContent): void {
@@ -186,6 +197,9 @@ function saveSoon(state: State, app: PathId): void {
 /** Only agents know the values of secrets, so they choose the line and remove them. */
 async function addLinesAndSave(state: State): Promise<void> {
   const { activity, nodes, crashed, timers } = state;
+  // A timer that fired during each slow run would prolong the saving, and its readers' wait, for ever.
+  timers.save?.();
+  timers.save = () => {};
   const crashes = [...crashed].flatMap((app) => entriesOf(activity, app).filter((entry) => entry.type === 'crash'));
   crashed.clear();
   const recent = crashes.filter(({ line, at }) => line === undefined && activity.now() - Date.parse(at) < 60_000);
@@ -202,7 +216,6 @@ async function addLinesAndSave(state: State): Promise<void> {
       touch(activity, current);
     }),
   );
-  timers.save?.();
   timers.save = undefined;
   write(state);
   for (const app of crashed) saveSoon(state, app);

@@ -6,11 +6,12 @@ import type { InParts } from '../../../support/turns.ts';
 import { type DeploymentPlan, planDeployment, planErrors, planJson } from '../model/deployment-plan.ts';
 import { type Group, validateRoot } from '../model/group.ts';
 import { assignServicePorts } from '../model/ports.ts';
-import { isApp } from '../model/run-spec.ts';
-import { stampVersions } from '../model/versions.ts';
+import { isApp, type RunSpec } from '../model/run-spec.ts';
+import { isUpgrade, stampVersions } from '../model/versions.ts';
 import { addDeployment, cancelDeployments, conflictsOf } from './deployments.ts';
 import { describeFramework } from './framework.ts';
-import { replaceRoot, type SpecChanges } from './specs.ts';
+import { instancesOf, putInstance } from './instances.ts';
+import { definitionOf, replaceRoot, type SpecChanges } from './specs.ts';
 import type { Marathon } from './state.ts';
 
 /** Changes of the tree of groups. Each becomes a deployment. */
@@ -26,6 +27,8 @@ export interface Change {
   readonly isRollback?: boolean;
   /** Likewise for a rollback that leaves the app's files as they are. */
   readonly isDefinitionRollback?: boolean;
+  /** The value of `purposeParameter` in the request. */
+  readonly purpose?: string | null;
   /** Instances to end when scaling, by app. */
   readonly sentenced?: Readonly<Record<PathId, readonly string[]>>;
 }
@@ -101,10 +104,11 @@ function* prepare(marathon: Marathon, change: Change): InParts<Result<Deployment
   return planned;
 }
 
-function accept(marathon: Marathon, { id, sentenced = {} }: Change, plan: DeploymentPlan): void {
+function accept(marathon: Marathon, { id, purpose, sentenced = {} }: Change, plan: DeploymentPlan): void {
   const superseded = addDeployment(marathon, plan);
   const difference = replaceRoot(marathon, plan);
   marathon.effects.store.saveChange(plan, difference, sentenced, (id, version) => isInUse(marathon, id, version));
+  if (purpose === 'rollback') for (const spec of difference.changed) adoptInstances(marathon, spec);
   cancelDeployments(marathon, superseded, `superseded by deployment ${plan.id}`);
   announceHealthChecks(marathon, difference);
   const { framework } = marathon;
@@ -112,6 +116,17 @@ function accept(marathon: Marathon, { id, sentenced = {} }: Change, plan: Deploy
   if (isNewRole && framework.subscribedAt !== undefined)
     marathon.effects.call({ type: 'UPDATE_FRAMEWORK', update_framework: describeFramework(marathon) });
   marathon.afterStore.push({ do: 'begin deployment', id: plan.id, groupId: parentOf(id), version: plan.version });
+}
+
+/** Gives the new version to the running instances that have its definition already, so that they aren't replaced. */
+function adoptInstances(marathon: Marathon, spec: RunSpec): void {
+  for (const instance of instancesOf(marathon, spec.id)) {
+    const launched = definitionOf(marathon, instance);
+    // `definitionOf` falls back to the current definition if it doesn't know the instance's own.
+    const isSame = launched !== undefined && launched !== spec && !isUpgrade(launched, spec);
+    if (isSame && instance.goal === 'Running' && instance.condition === 'Running')
+      putInstance(marathon, { ...instance, appVersion: spec.version });
+  }
 }
 
 /** Whether a version of an app, or of the root (`/`), is still needed. */

@@ -32,9 +32,21 @@ export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
     const releasable = releasableIn(offer, (instanceId) => isOver(marathon, instanceId));
     for (const [instanceId, resources] of releasable)
       open.uses.push({ for: 'release', instanceId, operations: release(resources, removalOf(marathon, instanceId)) });
-    if (releasable.size === 0) marathon.offers.push(open);
-    else marathon.afterStore.push({ do: 'use offer', offer: open });
+    if (releasable.size > 0) {
+      noteTrashed(marathon, offer, [...releasable.keys()]);
+      marathon.afterStore.push({ do: 'use offer', offer: open });
+    } else if (marathon.trashed.get(offer.agent_id.value)?.some((id) => marathon.queue.has(id)))
+      // An app that comes back tries its former agent first, so that a restore needs no copy and keeps its address.
+      marathon.offers.unshift(open);
+    else marathon.offers.push(open);
   }
+}
+
+const maxTrashedApps = 100;
+
+function noteTrashed({ trashed, instances }: Marathon, { agent_id }: Offer, instanceIds: readonly string[]): void {
+  const apps = instanceIds.flatMap((id) => instances.get(id)?.appId ?? []);
+  trashed.set(agent_id.value, [...(trashed.get(agent_id.value) ?? []), ...apps].slice(-maxTrashedApps));
 }
 
 /** What an agent keeps with the instance's volumes in its trash. */

@@ -30,6 +30,8 @@ export interface Marathon {
   readonly options: MarathonOptions;
   readonly effects: Effects;
   readonly sources: Sources;
+  /** Milliseconds since 1970. */
+  readonly electedAt: number;
 
   /** Stored. */
   root: Group;
@@ -57,6 +59,8 @@ export interface Marathon {
   readonly tokens: { left: number; refilling: boolean };
   /** Instances that have ended for good, whose resources are released when they are offered. */
   readonly releasable: Set<string>;
+  /** The apps whose volumes were destroyed lately, by the id of the agent whose trash has the data. */
+  readonly trashed: Map<string, readonly PathId[]>;
   /** Offers that are being matched. */
   offers: OpenOffer[];
   /** Launches that the master hasn't been sent yet, see `launchOf`. */

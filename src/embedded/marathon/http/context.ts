@@ -1,3 +1,4 @@
+import { definitionRollbackParameter, purposeParameter } from '../../../protocols/marathon/activity.ts';
 import { canonical } from '../../../protocols/marathon/definition/path-id.ts';
 import { type Problem, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { PodDefinition, PodStatus } from '../../../protocols/marathon/pods.ts';
@@ -76,6 +77,12 @@ function textOf(body: Buffer): string {
 export function flag(request: HttpRequest, name: string, fallback: boolean): boolean {
   const value = request.query.get(name);
   return value === null ? fallback : value === '' || value.toLowerCase() === 'true';
+}
+
+/** Reads devcluster's own parameters, which say why a change is made. */
+export function readPurpose(request: HttpRequest): Pick<Change, 'purpose' | 'isDefinitionRollback'> {
+  const isDefinitionRollback = flag(request, definitionRollbackParameter, false);
+  return { purpose: request.query.get(purposeParameter), isDefinitionRollback };
 }
 
 /** The absolute app or group id in the route's parameter. */

@@ -2,7 +2,7 @@ import { good, problems } from '../../../protocols/marathon/definition/problem.t
 import type { HttpAnswer, HttpRequest, Route } from '../../../support/http-server.ts';
 import { cancelDeployments, deploymentInfos } from '../core/deployments.ts';
 import { revertedTree } from '../model/deployment-plan.ts';
-import { type ApiContext, deploy, deploymentAnswer, flag, notFound, routes } from './context.ts';
+import { type ApiContext, deploy, deploymentAnswer, flag, notFound, readPurpose, routes } from './context.ts';
 
 /** `/v2/deployments`. Source: api/v2/DeploymentsResource.scala. */
 export function deploymentRoutes(context: ApiContext): Route[] {
@@ -30,6 +30,7 @@ async function cancel(context: ApiContext, request: HttpRequest): Promise<HttpAn
     id: '/',
     force: true,
     isRollback: true,
+    ...readPurpose(request),
     apply: (root, now) => good(revertedTree(deployment.plan, root, now)),
   });
   return deploymentAnswer(reverting);

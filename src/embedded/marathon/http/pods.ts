@@ -1,4 +1,3 @@
-import { definitionRollbackParameter } from '../../../protocols/marathon/activity.ts';
 import { serialisePod } from '../../../protocols/marathon/definition/normalize-pod.ts';
 import { pathErrors } from '../../../protocols/marathon/definition/path-id.ts';
 import { checkInstanceIds } from '../../../protocols/marathon/definition/pod-schema.ts';
@@ -27,6 +26,7 @@ import {
   podStatusOf,
   problemError,
   readContext,
+  readPurpose,
   routes,
   valueOrThrow,
   versionParameter,
@@ -80,7 +80,7 @@ async function put(scheduler: Scheduler, request: HttpRequest, pod: PodDefinitio
   const plan = await deploy(scheduler, {
     id: pod.id,
     force: flag(request, 'force', false),
-    isDefinitionRollback: flag(request, definitionRollbackParameter, false),
+    ...readPurpose(request),
     apply(root, now) {
       const before = getSpec(root, pod.id);
       const lastScalingAt = before ? before.versionInfo.lastScalingAt : now;

@@ -5,14 +5,16 @@ const togetherMs = 60_000;
 
 /**
  * The entries to delete: those that are too old, then the oldest until the rest fits. The size limit spares the newest
- * removal with data, and the newest that a restore replaced. Entries of an unfinished restore always stay.
+ * removal with data, and the newest that a restore replaced. Entries of an unfinished restore always stay, and
+ * so do those that are kept for the user.
  */
 export function surplusOf(
   entries: readonly TrashEntry[],
   { maxAgeMs, maxBytes }: { maxAgeMs: number; maxBytes: number },
   now: number,
 ): TrashEntry[] {
-  const surplus = entries.filter(({ restore, trashedAt }) => !restore && now - trashedAt >= maxAgeMs);
+  const isKept = ({ restore, keptUntil = 0 }: TrashEntry) => restore !== undefined || now < keptUntil;
+  const surplus = entries.filter((entry) => !isKept(entry) && now - entry.trashedAt >= maxAgeMs);
   const left = entries.filter((entry) => !surplus.includes(entry)).sort((a, b) => a.removedAt - b.removedAt);
   const isLast = (entry: TrashEntry, by: 'removedAt' | 'trashedAt') =>
     !left.some((other) => other.reason === entry.reason && other.bytes !== 0 && other[by] > entry[by] + togetherMs);
@@ -22,7 +24,7 @@ export function surplusOf(
   for (const entry of left) {
     // The volumes of one removal are of little use without each other.
     const hasLostOne = surplus.some(({ removedAt }) => removedAt === entry.removedAt);
-    if (entry.restore || isNewest(entry) || (total <= maxBytes && !hasLostOne)) continue;
+    if (isKept(entry) || isNewest(entry) || (total <= maxBytes && !hasLostOne)) continue;
     surplus.push(entry);
     total -= entry.bytes ?? 0;
   }

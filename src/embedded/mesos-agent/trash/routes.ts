@@ -46,7 +46,9 @@ export function trashRoutes(agent: Agent): Route[] {
 
 const idOf = ({ disk }: Resource) => disk?.persistence?.id ?? '';
 const noEntry = (id: string) => new HttpError(404, `The trash has no entry ${id}`);
-const tarEnvironment = () => ({ PATH: taskPath(undefined) });
+/** GNU tar needs these options to keep holes, exact times and extended attributes. Other tars ignore the variable. */
+const tarOptions = '--sparse --format=posix --xattrs --xattrs-include=*';
+const tarEnvironment = () => ({ PATH: taskPath(undefined), TAR_OPTIONS: tarOptions });
 
 async function bodyOf<T>(request: HttpRequest): Promise<Partial<T>> {
   const text = (await request.body()).toString('utf8');

@@ -1,0 +1,32 @@
+import type { AppInput } from '../../clients/marathon.ts';
+import { definitionOf } from '../definitions/answers.ts';
+import { isPod } from '../definitions/definition.ts';
+import { differInSourceOnly, type StoredVersion } from './restore-plan.ts';
+
+/** The definitions of all apps and pods at one time, by their ids. */
+export type Snapshot = ReadonlyMap<string, StoredVersion>;
+
+/** What undoes a deployment that Marathon has finished, and so can't cancel. */
+export interface RollbackPlan {
+  /** The ids of the apps and pods that the deployment added. */
+  added: string[];
+  /** The earlier definitions of what it changed or removed. */
+  apps: AppInput[];
+  pods: AppInput[];
+}
+
+/**
+ * A definition that only differs in the labels about its source is left out: new tasks would run the same files.
+ * @param ids the apps and pods of the deployment
+ */
+export function planUndo(ids: readonly string[], before: Snapshot, now: Snapshot): RollbackPlan {
+  const earlier = ids.flatMap((id) => {
+    const [wanted, current] = [before.get(id), now.get(id)];
+    return !wanted || (current && differInSourceOnly(current, wanted)) ? [] : definitionOf(wanted);
+  });
+  return {
+    added: ids.filter((id) => now.has(id) && !before.has(id)),
+    apps: earlier.filter((each) => !isPod(each)),
+    pods: earlier.filter(isPod),
+  };
+}
