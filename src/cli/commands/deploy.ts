@@ -27,7 +27,8 @@ export async function run(context: Context<'deploy'>): Promise<number> {
   }
   if (changes.some(({ change }) => change !== 'create'))
     for (const line of formatChanges(changes, createStyle(false)).split('\n')) context.progress.note(line);
-  await confirmChange(context, destination, `Deploy ${changes.map(({ id }) => id).join(', ')}`);
+  const ids = changes.map(({ id }) => id);
+  await confirmChange(context, destination, `Deploy ${ids.join(', ')}`);
   const options = await deployOptions(context, destination);
-  return reportDeployments(context, await deployPlanned(context, destination, planned, options));
+  return reportDeployments(context, await deployPlanned(context, destination, planned, options), undefined, ids);
 }
