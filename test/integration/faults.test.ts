@@ -153,6 +153,24 @@ describe('stop and start', () => {
     await untilHelloRuns();
   });
 
+  it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
+    const readFailures = async () => {
+      const { stdout } = await place.run('events', '--since', '1h', '--app', '/samples/hello');
+      return stdout.split('\n').filter((line) => /health/.test(line));
+    };
+    await untilHelloRuns();
+    const before = await readFailures();
+    const { nodes } = await observed.status();
+    const { name } = nodes.find((node) => !leads('marathon')(node))!;
+    await place.json('stop', name);
+    await until(
+      () => observed.hello().catch(() => undefined),
+      (app) => app !== undefined && app.tasksHealthy < 3,
+    );
+    await place.json('start', name);
+    expect(await readFailures()).toEqual(before);
+  });
+
   describe('with an app that needs time to listen', () => {
     const serve = "http.createServer((q, s) => s.end('hi')).listen(process.env.PORT0, process.env.HOST)";
     const slow = async () => (await observed.apps<SlowApp>()).find(({ id }) => id === '/slow')!;

@@ -9,7 +9,8 @@ import type { EventContent } from '../events.ts';
 import { affectedApps, type DeploymentPlan } from '../model/deployment-plan.ts';
 import { parseTaskId } from '../model/ids.ts';
 import { type Instance, launchOf } from '../model/instance.ts';
-import type { RunSpec } from '../model/run-spec.ts';
+import { isMarathonCheck } from '../model/probe-target.ts';
+import { isPod, type RunSpec } from '../model/run-spec.ts';
 import { isUpgrade } from '../model/versions.ts';
 import { failureOf, observedUpMs, provenMs } from './failure.ts';
 import { type ActivityLog, add, addRepeat, entriesOf, timeOf, touch } from './log.ts';
@@ -104,8 +105,17 @@ export function forgetStaleStates(log: ActivityLog, { deployments }: Marathon): 
   }
 }
 
-/** Call it before the status changes its instance. @returns whether the task has crashed */
-export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventOf<'status_update_event'>): boolean {
+/**
+ * Call it before the status changes its instance.
+ * @param drainedTaskId the last task that was stopped with its node
+ * @returns whether the task has crashed
+ */
+export function recordStatus(
+  log: ActivityLog,
+  marathon: Marathon,
+  event: EventOf<'status_update_event'>,
+  drainedTaskId?: string,
+): boolean {
   const { taskStatus: state, taskId } = event;
   if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)) return false;
   const instance = marathon.instances.get(parseTaskId(taskId)?.instanceId ?? '');
@@ -113,7 +123,8 @@ export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventO
   // A removal stays an app's last entry, by which the limit for removed apps finds it.
   if (!spec || !marathon.specs.has(spec.id)) return false;
   recordWorked(log, marathon, spec, instance);
-  if (!['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state)) return false;
+  if (taskId === drainedTaskId || !['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state))
+    return false;
   if (instance.goal !== 'Running' || instance.condition === 'UnreachableInactive') return false;
   const isKilled = state === 'TASK_KILLED' || marathon.kills.has(instance.id);
   // Containers of a pod may finish while others run.
@@ -129,7 +140,13 @@ export function recordStatus(log: ActivityLog, marathon: Marathon, event: EventO
   return true;
 }
 
-export function recordHealth(log: ActivityLog, marathon: Marathon, event: EventOf<'instance_health_changed_event'>) {
+/** @param isRunning asks an instance's agent whether its task runs */
+export async function recordHealth(
+  log: ActivityLog,
+  marathon: Marathon,
+  event: EventOf<'instance_health_changed_event'>,
+  isRunning: (instance: Instance) => Promise<boolean>,
+): Promise<void> {
   const instance = marathon.instances.get(event.instanceId);
   const spec = instance && definitionOf(marathon, instance);
   if (!spec || !marathon.specs.has(spec.id)) return;
@@ -137,6 +154,9 @@ export function recordHealth(log: ActivityLog, marathon: Marathon, event: EventO
   if (instance.goal !== 'Running' || marathon.kills.has(instance.id)) return;
   if (event.healthy === false) {
     const cause = healthOf(marathon, instance.id).find(({ alive }) => !alive)?.lastFailureCause ?? '';
+    // Marathon goes on probing the tasks of a stopped node until Mesos reports them.
+    const isProbed = !isPod(spec) && spec.healthChecks.some(isMarathonCheck);
+    if (isProbed && !((await isRunning(instance)) && marathon.specs.has(spec.id))) return;
     addRepeat(log, { type: 'unhealthy', ...taskOf(instance, spec, cause) });
   } else if (event.healthy && instance.healthy === false) {
     const entry = entriesOf(log, spec.id).findLast((each) => each.type === 'unhealthy');

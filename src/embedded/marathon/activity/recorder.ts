@@ -7,6 +7,7 @@ import {
 } from '../../../protocols/marathon/activity.ts';
 import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
+import { type AgentTasks, listRunningTaskIds } from '../../../protocols/mesos/agent-state.ts';
 import type { SchedulerEvent } from '../../../protocols/mesos/types.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
@@ -20,6 +21,8 @@ import { definitionOf } from '../core/specs.ts';
 import type { Marathon } from '../core/state.ts';
 import type { EventContent } from '../events.ts';
 import type { DeploymentPlan } from '../model/deployment-plan.ts';
+import { type Instance, launchOf } from '../model/instance.ts';
+import { isDraining } from '../model/status.ts';
 import {
   forgetStaleStates,
   nodeNameOf,
@@ -73,6 +76,8 @@ interface State extends RecorderOptions {
   readonly look: () => Promise<void>;
   /** Monotonic milliseconds. */
   subscribedAt: number;
+  /** The last task that was stopped with its node. Marathon's event, which follows at once, lacks that reason. */
+  drainedTaskId?: string;
 }
 
 /** Entries are saved together, so that a crash loop or a large deployment causes few writes. */
@@ -141,15 +146,30 @@ function recordUptimes({ activity, marathon }: State): void {
   }
 }
 
-function takeEvent({ activity, marathon, crashed }: State, event: EventContent): void {
-  if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event)) crashed.add(event.appId);
-  else if (event.eventType === 'instance_health_changed_event') recordHealth(activity, marathon(), event);
+function takeEvent(state: State, event: EventContent): void {
+  const { activity, marathon, crashed, drainedTaskId, log } = state;
+  if (event.eventType === 'status_update_event' && recordStatus(activity, marathon(), event, drainedTaskId))
+    crashed.add(event.appId);
+  else if (event.eventType === 'instance_health_changed_event')
+    recordHealth(activity, marathon(), event, (instance) => isRunningOnAgent(state, instance)).catch((error: unknown) =>
+      log.warn('recording a health check failed', { error: messageOf(error) }),
+    );
   else if (event.eventType === 'deployment_success' || event.eventType === 'deployment_failed')
     recordDeploymentEnd(activity, event);
 }
 
+/** If the agent's address isn't known, Marathon's own view counts. */
+async function isRunningOnAgent(state: State, instance: Instance): Promise<boolean> {
+  const agent = [...state.nodes.values()].find(({ agentId }) => agentId === instance.placement?.agentId);
+  if (!agent) return true;
+  const tasks = await getJson<AgentTasks>(state, `http://${agent.address}/state`);
+  return listRunningTaskIds(tasks ?? {}).includes(launchOf(instance) ?? '');
+}
+
 function takeMesosEvent(state: State, event: SchedulerEvent): void {
   const { activity, nodes } = state;
+  if (event.type === 'UPDATE' && isDraining(event.update.status))
+    state.drainedTaskId = event.update.status.task_id.value;
   if (event.type === 'SUBSCRIBED') {
     const master = state.master();
     if (master !== undefined) recordLeader(activity, 'mesos-master', master);

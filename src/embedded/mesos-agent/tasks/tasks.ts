@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { outputBytesOf } from '../../../protocols/budgets.ts';
 import { readSettings } from '../../../protocols/server-settings.ts';
+import { byDeadline } from '../../../support/deadline.ts';
 import { type Agent, agentIdOf, environmentOf, sendToMaster } from '../agent.ts';
 import { processTask } from '../processes/process-task.ts';
 import { type AgentExecutor, type AgentTask, findExecutor, hasCapability, isDone, stateOf } from '../records.ts';
@@ -33,8 +34,8 @@ export function startTask(agent: Agent, task: AgentTask, executor: AgentExecutor
 }
 
 /**
- * Takes over a task that an earlier agent started. Resolves when it is known whether that still runs; in Docker that may
- * take long, so this doesn't wait for it.
+ * Takes over a task that an earlier agent started. Resolves when it is known whether that still runs. Docker may be
+ * down, so it is only awaited for as long as an executor.
  */
 export async function resumeTask(
   agent: Agent,
@@ -43,7 +44,9 @@ export async function resumeTask(
   resumed: LifeOptions['resumed'],
 ): Promise<void> {
   const begun = follow(agent, task, executor, resumed);
-  if (!runsInDocker(agent, task)) await begun;
+  if (!runsInDocker(agent, task)) return begun;
+  const deadline = performance.now() + agent.flags.executorReregistrationTimeoutMs;
+  await byDeadline(begun, deadline, () => new Error('Docker did not answer in time')).catch(() => {});
 }
 
 function follow(
