@@ -7,9 +7,11 @@ import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { retry } from '../../support/retry.ts';
 import { untilAborted } from '../../support/settle.ts';
+import type { Finding } from '../preflight/types.ts';
 import { askMarathon } from '../troubles/ask.ts';
 import { hasOldTasks, type MarathonAnswers } from '../troubles/cause.ts';
 import { type Evidence, findTroubles, type Trouble } from '../troubles/trouble.ts';
+import { codeOfDeadEnd, createExplainer, hintOnFindings } from './dead-end.ts';
 import { type DeploymentCourse, type DeploymentEnd, followDeployment, stoppedBy, watchEvents } from './events.ts';
 import type { FailedTask } from './failed-task.ts';
 
@@ -34,6 +36,8 @@ export interface Proof {
   /** Whether apps may end. Marathon's report that it has started them is then enough. */
   mayEnd?: boolean | undefined;
   evidence: Evidence;
+  /** Runs the preflight check on the apps. It is called once, when an app waits for a node or has ended. */
+  findProblems?: (() => Promise<Finding[]>) | undefined;
 }
 
 export interface DeployOptions {
@@ -118,7 +122,7 @@ export async function deployAndWait(
       options.onInstance ?? (() => {}),
       options.proof?.evidence.nodeAt,
     );
-    const last = { troubles: [], isAnswered: true };
+    const last = { troubles: [], explanations: [], isAnswered: true };
     const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options, last };
     const end = await inTime(awaitProof(wait, signal), () => failure('DEPLOYMENT_TIMEOUT', wait));
     const seconds = Math.round((performance.now() - started) / 10) / 100;
@@ -140,7 +144,7 @@ interface Wait {
   deadline: number;
   options: DeployOptions;
   /** The reasons that were found last, and whether Marathon has answered the latest request for them. */
-  last: { troubles: Trouble[]; isAnswered: boolean };
+  last: { troubles: Trouble[]; explanations: Finding[]; isAnswered: boolean };
 }
 
 async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEnd> {
@@ -182,7 +186,7 @@ function createLook(wait: Wait): () => Promise<Sight> {
   // Crashes before the change don't tell whether the apps run now.
   const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => course.endOf };
   const reported = new Set<string>();
-  const isFatal = ({ hopeless, kind }: Trouble) => hopeless && !(kind === 'ended' && options.proof?.mayEnd);
+  const explain = createExplainer(options.proof?.findProblems);
   return async () => {
     last.isAnswered = false;
     // Marathon may be without a leader for a moment.
@@ -192,9 +196,9 @@ function createLook(wait: Wait): () => Promise<Sight> {
     const pods = answers?.pods.filter(({ id }) => isOurs(id)) ?? [];
     if (answers) last.troubles = await findTroubles({ ...answers, apps, pods }, evidence);
     const { troubles } = last;
-    // An app that is still starting may be what the others need.
-    if (troubles.some(isFatal) && !troubles.some(({ kind }) => kind === 'starting'))
-      throw failure('DEPLOYMENT_FAILED', wait);
+    last.explanations = await explain(troubles);
+    const code = codeOfDeadEnd(troubles, last.explanations, options.proof?.mayEnd === true);
+    if (code) throw failure(code, wait);
     if (performance.now() >= deadline) throw failure('DEPLOYMENT_TIMEOUT', wait);
     for (const trouble of troubles) {
       const { app, kind, sentence } = trouble;
@@ -237,9 +241,9 @@ function endBySight(
 
 function failure(
   code: 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT',
-  { result, affected, course: { failedTask, end }, last: { troubles, isAnswered }, options }: Wait,
+  { result, affected, course: { failedTask, end }, last: { troubles, explanations, isAnswered }, options }: Wait,
 ): DevclusterError {
-  const { timeoutMs, timeoutSetting = '--timeout', proof } = options;
+  const { timeoutMs, proof } = options;
   // Marathon may have finished the deployment before it was asked for its apps.
   const apps = affected.length > 0 ? affected : (end?.apps ?? []);
   const details: FailedDeployment = {
@@ -250,27 +254,35 @@ function failure(
     failedTask,
   };
   const names = (apps.length > 0 ? apps : (proof?.apps ?? [])).join(', ');
-  const what = code === 'DEPLOYMENT_TIMEOUT' ? `is not done after ${Math.round(timeoutMs / 100) / 10} s` : 'fails';
+  const isImpossible = explanations.some(({ blocks }) => blocks === 'placement');
+  const unfinished = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
+  const what = code === 'DEPLOYMENT_TIMEOUT' ? unfinished : 'fails';
   const lines = troubles.flatMap((trouble) => [
     `${trouble.app}: ${trouble.sentence}`,
     // A single line is already part of the sentence.
     ...(trouble.kind === 'ended' && trouble.lines.length > 1 ? trouble.lines.map((line) => `  ${line}`) : []),
   ]);
-  const hopeless = troubles.find((trouble) => trouble.hopeless);
   // An app that ends again and again may just be running when the time is up.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
+  const usualHint = code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(isAnswered, options) : hintOnFailure(troubles, names);
   return new DevclusterError('deployment', code, message, {
-    hint:
-      code === 'DEPLOYMENT_TIMEOUT'
-        ? !isAnswered
-          ? 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.'
-          : `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
-        : hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
-          ? 'Its data stays there, and Marathon starts it when the node is back.'
-          : `Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`,
+    hint: explanations.length > 0 ? hintOnFindings(explanations) : usualHint,
     details: { ...details, ...logOf(troubles) },
   });
+}
+
+function hintOnTimeout(isAnswered: boolean, { timeoutSetting = '--timeout' }: DeployOptions): string {
+  return isAnswered
+    ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
+    : 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.';
+}
+
+function hintOnFailure(troubles: readonly Trouble[], names: string): string {
+  const hopeless = troubles.find((trouble) => trouble.hopeless);
+  return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
+    ? 'Its data stays there, and Marathon starts it when the node is back.'
+    : `Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
 }
 
 /** The output of a task that has ended, in the form of 57d14b0. */

@@ -138,5 +138,10 @@ const alias = (host: string, target: string) => setting(['network', 'aliases', h
 /** Only the user knows what should stand in for the host, so the fix is an example. */
 function redirectByHand(host: string, problem: string, { workload, field }: Use): Verdict {
   const fix = isIPv4(host) ? patch({ set: { [field]: 'APP.marathon.mesos' } }) : alias(host, '/APP');
-  return { problem, fix, isExample: true, remedy: `To keep it in the cluster: ${describeFix(fix, workload.id)}` };
+  return {
+    problem,
+    fix,
+    isExample: true,
+    remedy: `${describeFix(fix, workload.id)} Replace APP by the app that stands in for it.`,
+  };
 }

@@ -82,7 +82,11 @@ export function checkDockerParameters(workload: Workload): Finding[] {
   const parameters = appOf(workload)?.container?.docker?.parameters ?? [];
   return findParameterProblems(parameters, usesHostNetwork(workload.spec)).map(({ key, effect, reason }) => {
     const field = itemPath('container.docker.parameters', `key=${key}`);
-    const details = { kind: 'parameter', field, problem: `it is ${effect}: ${reason}` } as const;
+    const details = {
+      kind: 'parameter',
+      field,
+      problem: `the Docker parameter ${key} is ${effect}: ${reason}`,
+    } as const;
     const fix = patch({ remove: [field] });
     return createFinding(workload, { ...details, fix, ...(effect === 'rejected' && { blocks: 'launch' }) });
   });

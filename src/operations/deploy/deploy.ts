@@ -29,6 +29,8 @@ export interface Deployment {
   change: Change;
   /** The data of the apps that it removes, which a rollback restores. */
   losses?: readonly VolumeLoss[];
+  /** The apps and groups that the same command has deployed before. */
+  siblings?: readonly string[];
 }
 
 export interface DeployOptions {
@@ -132,7 +134,7 @@ export async function runDeployment(
 async function submitAndWait(
   context: OperationContext,
   destination: Destination,
-  { apps, change }: Deployment,
+  { apps, change, siblings = [] }: Deployment,
   { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances }: DeployOptions,
   {
     submit,
@@ -141,12 +143,14 @@ async function submitAndWait(
   }: { submit: (change: Change) => Promise<DeploymentResult>; step: Step | undefined; deadline: number },
 ): Promise<DeploymentOutcome> {
   let ended = false;
+  const findProblems = async () =>
+    (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
   const options: Parameters<typeof deployCompletely>[3] = {
     timeoutMs: timeoutSeconds * 1000,
     deadline,
     timeoutSetting,
     signal: context.signal,
-    proof: { apps, stayUpMs, mayEnd, evidence: evidenceAt(destination) },
+    proof: { apps, stayUpMs, mayEnd, evidence: evidenceAt(destination), findProblems },
     onProgress: (text) => context.progress.note(`  ${text}`),
     onInstance: (text, summary) => {
       if (!ended) step?.update(summary);
@@ -180,7 +184,8 @@ export async function deployDefinitions(
       const before = group && (await ifFound(destination.marathon.group(group.id)));
       const losses = await announceLosses(context, destination, group && before ? removedBy(group, before) : []);
       const title = `${verb}${apps.join(', ')}`;
-      deployed.push(await runDeployment(context, destination, { title, apps, change, losses }, options));
+      const siblings = changes.slice(0, i).flatMap((each) => each.apps);
+      deployed.push(await runDeployment(context, destination, { title, apps, change, losses, siblings }, options));
     } catch (error) {
       const left = changes.slice(i + 1).flatMap((each) => each.apps);
       if (left.length > 0) context.progress.warn(`not deployed: ${left.join(', ')}`);

@@ -1,0 +1,76 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runProductionExample } from '../support/production-example.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
+
+describe('a project with production definitions', () => {
+  let workplace: Workplace;
+  const save = async (name: string, fields: object) => {
+    const file = join(workplace.folder, `${name}.json`);
+    await writeFile(file, JSON.stringify({ id: `/${name}`, cmd: 'exec sleep 999', cpus: 0.1, mem: 32, ...fields }));
+    return file;
+  };
+  const readConfig = () => readFile(join(workplace.folder, 'devcluster.yml'), 'utf8');
+
+  beforeAll(async () => {
+    workplace = await createWorkplace();
+    await runProductionExample(workplace);
+  });
+  afterAll(() => workplace.close());
+
+  it('is left with the one finding that only the user can solve', async () => {
+    expect(await callJson(workplace, 'diff', join(workplace.folder, 'marathon'))).toMatchObject({
+      changed: false,
+      findings: [{ kind: 'address', app: '/library/web', field: 'env.SMTP_HOST' }],
+    });
+  });
+
+  it('gets all findings in a dry run, which still succeeds', async () => {
+    const file = await save('large', { cpus: 99, requirePorts: true, ports: [7777], uris: ['/no/such/file'] });
+    const { code, stderr } = await call(workplace, 'deploy', '--dry-run', file);
+    expect(code).toBe(0);
+    expect(stderr).toContain('/large: cpus: it needs 99 cpus');
+    expect(stderr).toContain('/large: ports: no node offers the host port 7777');
+    expect(stderr).toContain('nodes have no file /no/such/file');
+  });
+
+  it('gets the findings beside the error of a definition that Marathon rejects', async () => {
+    const file = await save('old', { constraints: [['hostname', 'UNIQUE', '']], cpus: 99 });
+    const { code, stderr } = await call(workplace, 'diff', file);
+    expect(code).toBe(2);
+    expect(stderr).toContain('UNIQUE does not accept a value');
+    expect(stderr).toContain('it needs 99 cpus');
+  });
+
+  it("stops waiting for a constraint that no node satisfies, with a timeout's code, and leaves it queued", async () => {
+    const file = await save('pinned', { constraints: [['tier', 'CLUSTER', 'blue']] });
+    const { code, stdout } = await call(workplace, 'deploy', file, '--timeout', '3600', '--json');
+    expect(code).toBe(7);
+    expect(JSON.parse(stdout).error).toMatchObject({
+      code: 'DEPLOYMENT_TIMEOUT',
+      message: expect.stringContaining("can't succeed"),
+      hint: expect.stringContaining('nodes[].attributes'),
+    });
+    const { endpoints } = await workplace.query<{ endpoints: { marathon: string } }>('status');
+    const deployments = await (await fetch(`${endpoints.marathon}/v2/deployments`)).json();
+    expect(deployments).toContainEqual(expect.objectContaining({ affectedApps: ['/pinned'] }));
+  });
+
+  it('stops waiting for more instances than a constraint allows', async () => {
+    await callJson(workplace, 'deploy', await save('spread', { constraints: [['rack', 'UNIQUE']] }));
+    const { code, stderr } = await call(workplace, 'scale', '/spread', '4', '--timeout', '3600');
+    expect(code).toBe(7);
+    expect(stderr).toContain('allows only 3 of its 4 instances');
+  });
+
+  it('keeps its devcluster.yml, and is told what a further app needs', async () => {
+    const before = await readConfig();
+    const file = await save('extra', { requirePorts: true, ports: [31_400, 7777] });
+    const { code, stderr } = await workplace.run('init', '--from', file);
+    expect(code).toBe(6);
+    expect(stderr).toContain('apps: [extra.json]\n\nnetwork:\n  fixedPorts:\n    - 7777 # for /extra\n');
+    expect(await readConfig()).toBe(before);
+  });
+});
