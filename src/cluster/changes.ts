@@ -28,8 +28,10 @@ export function refuseConflicts(record: ClusterRecord, config: ClusterConfig): v
   keep('the engine', record.engine, config.engine);
   refuseOtherEngines(record, config);
   refuseSmallerAgents(record, config);
-  const known = (component: Component) => record.config.components[component].leftOut !== 'newer';
-  const [had, wanted] = [presentIn(record.config), presentIn(config).filter(known)];
+  // The load balancer keeps no data, so it may come and go.
+  const isFixed = (component: Component) =>
+    component !== 'load-balancer' && record.config.components[component].leftOut !== 'newer';
+  const [had, wanted] = [presentIn(record.config).filter(isFixed), presentIn(config).filter(isFixed)];
   if (had.join() !== wanted.join())
     throw conflict(
       record.name,

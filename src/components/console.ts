@@ -6,6 +6,7 @@ import { httpCall } from '../support/http-client.ts';
 import { type ComponentContext, clusterEngine, programOf, publishedAddress, servicePlan, zkHosts } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { engineSocket } from './docker-names.ts';
+import { formatBalancerAddress } from './load-balancer.ts';
 import type { NodeSite, ServicePlan } from './types.ts';
 
 /** The web console, which shows the cluster. It works without the other services, and shows those that are there. */
@@ -23,6 +24,7 @@ function settingsOf(context: ComponentContext): ConsoleSettings {
   const { place, config, control, runtime, site } = context;
   const present = presentIn(config);
   const appsAt = place.published['console-apps'];
+  const balancerAt = present.includes('load-balancer') && formatBalancerAddress(config.name, place);
   // In a node's container, the Docker socket is already there for the agent.
   const sharesSocket =
     runtime === 'docker' && present.includes('mesos-agent') && context.engines['mesos-agent'] === 'embedded';
@@ -42,6 +44,7 @@ function settingsOf(context: ComponentContext): ConsoleSettings {
       engine: clusterEngine(config, context.engines),
       nodes: control.map((node) => nodeOf(context, node)),
       ...(appsAt.host === '127.0.0.1' ? { appsAt: `${config.name}.localhost:${appsAt.port}` } : {}),
+      ...(balancerAt ? { balancerAt } : {}),
       consoles: nearestFirst.map((node) => publishedAddress(node, 'console')),
       faults:
         runtime === 'process' || 'Nodes that are containers are killed, paused and cut off by `devcluster node` only.',

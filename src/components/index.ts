@@ -1,6 +1,7 @@
 import type { Component } from '../protocols/components.ts';
 import { console } from './console.ts';
 import type { ComponentDefinition } from './definition.ts';
+import { loadBalancer } from './load-balancer.ts';
 import { marathon } from './marathon.ts';
 import { mesosAgent } from './mesos-agent.ts';
 import { mesosDns } from './mesos-dns.ts';
@@ -14,4 +15,5 @@ export const definitions: Readonly<Record<Component, ComponentDefinition>> = {
   marathon,
   'mesos-dns': mesosDns,
   console,
+  'load-balancer': loadBalancer,
 };

@@ -5,7 +5,8 @@ import type { ClusterConfig, RawConfig } from './types.ts';
  * `only` stays a key of its own, instead of being rewritten to `components`: a cluster's record keeps flags key by key,
  * so the file's `components` would override `--only` at the next plain `up`.
  */
-export function isLeftOut({ components: settings, only }: RawConfig, component: Component): boolean {
+export function isLeftOut({ components: settings, only, loadBalancer }: RawConfig, component: Component): boolean {
+  if (component === 'load-balancer' && !loadBalancer) return true;
   return settings?.[component] === false || (only !== undefined && !only.includes(component));
 }
 

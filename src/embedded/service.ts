@@ -1,4 +1,4 @@
-import type { Clock } from '../support/clock.ts';
+import type { Cancel, Clock } from '../support/clock.ts';
 import { messageOf } from '../support/errors.ts';
 import type { Logger } from '../support/logger.ts';
 import type { Network } from '../support/network.ts';
@@ -23,7 +23,14 @@ export interface ServiceContext {
    * Undefined if they are reachable anyway.
    */
   openTaskPorts?: (ports: readonly number[]) => Promise<void>;
+  /** The same for the load balancer's service ports. */
+  openServicePorts?: (ports: readonly number[]) => Promise<void>;
+  /** Reports the ports of the node's tasks, now and whenever the agent opens others. */
+  watchTaskPorts?: (listener: (ports: readonly number[]) => void) => Cancel;
 }
+
+/** How the services of a node tell each other, and the port forwarder, about ports that come and go. */
+export type PortHooks = Pick<ServiceContext, 'openTaskPorts' | 'openServicePorts' | 'watchTaskPorts'>;
 
 /** Why a service has ended by itself. Leaders exit when they lose leadership; the node host restarts them. */
 export interface ServiceExit {

@@ -116,6 +116,19 @@ const rows = {
       'console-apps': { number: 8091, localhost: true },
     },
   },
+  'load-balancer': {
+    title: 'Load balancers',
+    label: 'balancer',
+    version: '0.3.0',
+    placement: 'every node',
+    own: true,
+    needs: ['marathon'],
+    // It opens marathon-lb's ports too, but only while no task has them, so they aren't reserved.
+    ports: {
+      'load-balancer': { number: 8186, http: 'api' },
+      'load-balancer-apps': { number: 8187, localhost: true },
+    },
+  },
 } as const;
 
 type Rows = typeof rows;

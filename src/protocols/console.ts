@@ -14,6 +14,8 @@ export interface ConsoleCluster {
   consoles: string[];
   /** Apps are at `http://web.shop.` followed by this, which is `<cluster>.localhost:<port>`. */
   appsAt?: string;
+  /** The same for the virtual hosts of the load balancer, if the cluster has one. */
+  balancerAt?: string;
   /** Whether nodes can be killed, paused and so on from here; if not, a sentence that says why. */
   faults: true | string;
 }

@@ -13,6 +13,8 @@ export type ForwarderQuestion = { id: number; node: string } & (
   | {
       /** The current ports of the node's tasks, which replace earlier ones. Answered when they are open. */
       taskPorts: readonly number[];
+      /** The same for the service ports of its load balancer. */
+      servicePorts?: readonly number[];
     }
   | {
       /** Asks whether the node may serve a connection to its address `to` that seems to come from `from`. */

@@ -51,9 +51,13 @@ export interface Network {
   /**
    * Makes a server listen, which must have all its listeners by now. It only gets admitted connections; others are
    * closed before any of their data is read.
+   * @param at.forApps gives it no key, since an app may speak first, and another program may get the port later
    * @throws the system's error (EADDRINUSE, EACCES, …)
    */
-  listen(server: Server, at: { port: number; host?: string | undefined; backlog?: number }): Promise<void>;
+  listen(
+    server: Server,
+    at: { port: number; host?: string | undefined; backlog?: number; forApps?: true },
+  ): Promise<void>;
   /** The credentials to require of a client; undefined for the cluster's own, which have sent the key. */
   credentialsFor(client: Socket): Credentials | undefined;
   close(): void;
@@ -112,11 +116,11 @@ export function createNetwork(
     },
     async listen(server, at) {
       const { port, host = '0.0.0.0' } = at;
-      const key = keys && createKey();
+      const key = keys && !at.forApps ? createKey() : undefined;
       if (admit || key) guard(server, key, admit, (socket) => peers.add(socket));
       server.listen(at);
       await once(server, 'listening');
-      if (!key) return;
+      if (!keys || !key) return;
       try {
         keys.open(port, host, key);
       } catch (error) {
@@ -203,7 +207,8 @@ function guard(
     if (socket.destroyed) return;
     for (const listener of listeners) listener.call(server, socket);
     socket.off('error', ignore);
-    socket.resume();
+    // Looking for the key has paused the socket. Without one, a listener may begin to read later and lose nothing.
+    if (key) socket.resume();
   });
 }
 

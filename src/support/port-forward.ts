@@ -59,53 +59,16 @@ async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardO
   const open = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     const target = to();
-    let connected = false;
     const upstream: Socket = network.connect(target.port, target.address, {
       allowHalfOpen: true,
-      onread: into(client),
+      onread: readInto(client, () => upstream.resume()),
     });
-    upstream.once('connect', () => {
-      connected = true;
-    });
-    // A side that has sent everything may still read from the other.
-    client.pipe(upstream);
-    upstream.once('end', () => client.end());
-    for (const [socket, other] of [
-      [client, upstream],
-      [upstream, client],
-    ] as const) {
+    const fail = () => onFailure?.();
+    upstream.once('error', fail).once('connect', () => upstream.off('error', fail));
+    joinSockets(client, upstream);
+    for (const socket of [client, upstream]) {
       open.add(socket);
-      socket.once('close', () => {
-        open.delete(socket);
-        // After an orderly end, the other side ends by itself.
-        if (!socket.readableEnded || !socket.writableFinished) other.destroy();
-      });
-      socket.on('error', () => {
-        // So a client learns that nobody listens at the target.
-        other.resetAndDestroy();
-        if (socket === upstream && !connected) onFailure?.();
-      });
-    }
-
-    function into(receiver: Socket): OnReadOpts {
-      let buffer = Buffer.allocUnsafeSlow(bufferBytes.small);
-      let waiting = false;
-      const written = () => {
-        if (!waiting || receiver.writableLength > 0) return;
-        waiting = false;
-        upstream.resume();
-      };
-      return {
-        buffer: () => buffer,
-        callback(count: number, bytes: Uint8Array): boolean {
-          receiver.write(bytes.subarray(0, count), written);
-          if (count === bufferBytes.small && buffer.length === count)
-            buffer = Buffer.allocUnsafeSlow(bufferBytes.large);
-          // The buffer must not be overwritten before the system has taken all of it.
-          waiting = receiver.writableLength > 0;
-          return !waiting;
-        },
-      };
+      socket.once('close', () => open.delete(socket));
     }
   });
   await network.listen(server, { port: at.port, host: at.address, backlog });
@@ -113,6 +76,45 @@ async function openTcp({ at, to }: PortForward, { network, onFailure }: ForwardO
   return () => {
     server.close();
     for (const socket of open) socket.destroy();
+  };
+}
+
+/** Passes on the client's data, and the ends and resets of both sides. `upstream` must read by `readInto(client)`. */
+export function joinSockets(client: Socket, upstream: Socket): void {
+  // A side that has sent everything may still read from the other.
+  client.pipe(upstream);
+  upstream.once('end', () => client.end());
+  for (const [socket, other] of [
+    [client, upstream],
+    [upstream, client],
+  ] as const) {
+    socket.once('close', () => {
+      // After an orderly end, the other side ends by itself.
+      if (!socket.readableEnded || !socket.writableFinished) other.destroy();
+    });
+    // So a client learns that nobody listens at the target.
+    socket.on('error', () => other.resetAndDestroy());
+  }
+}
+
+/** Writes what a socket reads to `receiver`. @param resume resumes that socket, which pauses while `receiver` is full */
+export function readInto(receiver: Socket, resume: () => void): OnReadOpts {
+  let buffer = Buffer.allocUnsafeSlow(bufferBytes.small);
+  let waiting = false;
+  const written = () => {
+    if (!waiting || receiver.writableLength > 0) return;
+    waiting = false;
+    resume();
+  };
+  return {
+    buffer: () => buffer,
+    callback(count: number, bytes: Uint8Array): boolean {
+      receiver.write(bytes.subarray(0, count), written);
+      if (count === bufferBytes.small && buffer.length === count) buffer = Buffer.allocUnsafeSlow(bufferBytes.large);
+      // The buffer must not be overwritten before the system has taken all of it.
+      waiting = receiver.writableLength > 0;
+      return !waiting;
+    },
   };
 }
 

@@ -190,7 +190,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     expect(JSON.parse(made.stdout)).toMatchObject({ state: 'running' });
     const lines = made.stderr.split('\n');
     const figures = (id: string) => expect.stringMatching(new RegExp(`^  ${id} +[\\d.]+ +[\\d.]+ +[\\d.]+$`));
-    for (const component of components)
+    for (const component of components.filter((each) => each !== 'load-balancer'))
       for (const node of ['node-1', 'node-2', 'node-3']) expect(lines).toContainEqual(figures(`${node}/${component}`));
     expect(lines).toContainEqual(expect.stringMatching(/^The slowest chain: [\d.]+ s \(node-\d\/[a-z-]+ [\d.]+/));
     expect(lines).toContainEqual(expect.stringMatching(/^devcluster's own: [\d.]+ s \(planning [\d.]+, first start/));

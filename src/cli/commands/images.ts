@@ -70,7 +70,9 @@ async function list(context: Context<'images'>): Promise<void> {
     ),
   );
   const problems = unsuitable(set, traits);
-  const embedded = components.filter((component) => !images.some((image) => image.component === component));
+  const embedded = components
+    .filter((component) => component !== 'load-balancer')
+    .filter((component) => !images.some((image) => image.component === component));
   const { style } = context.output;
   const { tried } = imageSets[set];
   const text = [

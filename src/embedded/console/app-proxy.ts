@@ -1,10 +1,20 @@
 import { type IncomingMessage, type ServerResponse, request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { pipeline } from 'node:stream';
 import type { Cancel } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
-import { hopByHop } from '../../support/http-client.ts';
+import {
+  formatRequestHead,
+  isRepeatable,
+  listFramingHeaders,
+  mapHeaders,
+  openTunnel,
+  type ProxyReply,
+  rejectUpgrade,
+  relayResponse,
+  removeHopByHop,
+  sendReply,
+} from '../../support/http-proxy.ts';
 import { HttpError } from '../../support/http-server.ts';
 import { connectToApp, noteFailure, type Reached, type Surroundings, type Visit } from './app-connections.ts';
 import type { Instance } from './app-instances.ts';
@@ -18,23 +28,17 @@ export interface AppProxy {
 /** How long an instance may take to answer before its node is asked whether it works. */
 const silenceMs = 1_000;
 
-interface Refusal {
-  status: number;
-  text: string;
-  location?: string;
-}
-
 /**
  * @param domain `<cluster>.localhost`
  * @param console the URL to redirect to if a request names no app
  */
 export function createAppProxy(place: { domain: string; console: string }, around: Surroundings): AppProxy {
-  const explain = (error: unknown): Refusal => {
+  const explain = (error: unknown): ProxyReply => {
     const { status, body } = error instanceof HttpError ? error.answer : { status: 503, body: messageOf(error) };
     const text = typeof body === 'string' ? body : (body as { message?: string }).message;
     return { status, text: `${text}. See ${place.console}` };
   };
-  const connect = async (visit: Visit): Promise<Reached | Refusal> => {
+  const connect = async (visit: Visit): Promise<Reached | ProxyReply> => {
     try {
       const reached = await connectToApp(around, visit);
       return reached ?? { status: 404, text: `There is no app '${visit.name}'. See ${place.console}` };
@@ -46,36 +50,28 @@ export function createAppProxy(place: { domain: string; console: string }, aroun
   return {
     async request(request, response) {
       const name = appNamed(request, place);
-      if (typeof name !== 'string') return refuse(response, name);
+      if (typeof name !== 'string') return sendReply(response, name);
       const visit: Visit = { name, failed: new Set() };
       for (let mayRepeat = isRepeatable(request); ; mayRepeat = false) {
         const reached = await connect(visit);
-        if ('status' in reached) return refuse(response, reached);
+        if ('status' in reached) return sendReply(response, reached);
         const { socket, instance } = reached;
         const answer = forward(request, response, socket);
         const cancel = mayRepeat ? endIfSilent(around, instance, socket) : () => {};
         const failure = await answer.finally(cancel);
         if (!failure) return;
         noteFailure(around, visit, instance, failure);
-        if (!mayRepeat) return refuse(response, explain(visit.failure?.error));
+        if (!mayRepeat) return sendReply(response, explain(visit.failure?.error));
       }
     },
 
     async upgrade(request, socket, head) {
       const name = appNamed(request, place);
       const reached = typeof name === 'string' ? await connect({ name, failed: new Set() }) : name;
-      if ('status' in reached)
-        return void socket.end(`HTTP/1.1 ${reached.status} \r\nConnection: close\r\n\r\n${reached.text}`);
-      const upstream = reached.socket;
-      const lines = pairs([...unclaimed(request.rawHeaders), ...forwarded(request)]).map(
-        ([name, value]) => `${name}: ${value}\r\n`,
-      );
-      upstream.write(`${request.method} ${request.url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
-      upstream.write(head);
-      pipeline(socket, upstream, socket, () => {
-        socket.destroy();
-        upstream.destroy();
-      });
+      if ('status' in reached) return rejectUpgrade(socket, reached);
+      const headers = [...unclaimed(request.rawHeaders), ...forwarded(request)];
+      const first = formatRequestHead(request.method ?? 'GET', request.url ?? '/', headers);
+      openTunnel(socket, reached.socket, Buffer.concat([first, head]));
     },
   };
 }
@@ -87,12 +83,6 @@ function appNamed({ headers }: IncomingMessage, { domain, console }: { domain: s
   // A page with another host name may have pointed it here to access the apps.
   if (!host.endsWith(`.${domain}`)) return { status: 421, text: `Apps are at http://APP.${domain}` };
   return host.slice(0, -domain.length - 1);
-}
-
-/** Whether the request changes nothing and has no body, so that another instance can get it too. */
-function isRepeatable({ method = '', headers }: IncomingMessage): boolean {
-  const isEmpty = headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) === 0;
-  return isEmpty && ['GET', 'HEAD', 'OPTIONS'].includes(method);
 }
 
 /** Closes a connection that waits for an answer from a node that doesn't serve anybody. @returns ends that */
@@ -114,13 +104,15 @@ function forward(request: IncomingMessage, response: ServerResponse, socket: Soc
       createConnection: () => socket,
       method: request.method,
       path: request.url,
-      headers: [...endToEnd(unclaimed(request.rawHeaders)), ...forwarded(request), ...framing(request)],
+      headers: [
+        ...removeHopByHop(unclaimed(request.rawHeaders)),
+        ...forwarded(request),
+        ...listFramingHeaders(request),
+      ],
       setHost: false,
     });
     upstream.once('response', (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.statusMessage, endToEnd(answer.rawHeaders));
-      response.flushHeaders();
-      pipeline(answer, response, () => {});
+      relayResponse(answer, response, removeHopByHop(answer.rawHeaders));
       resolve(undefined);
     });
     upstream.on('error', (error) => {
@@ -131,43 +123,6 @@ function forward(request: IncomingMessage, response: ServerResponse, socket: Soc
     if (response.destroyed) upstream.destroy();
     request.pipe(upstream);
   });
-}
-
-function refuse(response: ServerResponse, { status, text, location }: Refusal): void {
-  response.writeHead(status, {
-    'Content-Type': 'text/plain; charset=utf-8',
-    'Cache-Control': 'no-store',
-    ...(location === undefined ? {} : { Location: location }),
-  });
-  response.end(`${text}\n`);
-}
-
-/**
- * The headers that don't only concern one connection. They are in Node.js' raw form, names and values in turn, so that
- * repeated ones are kept.
- */
-function endToEnd(raw: readonly string[]): string[] {
-  const named = pairs(raw)
-    .filter(([name]) => name.toLowerCase() === 'connection')
-    .flatMap(([, value]) => value.toLowerCase().split(/\s*,\s*/))
-    // Without its length, a body would be parsed as the next request.
-    .filter((name) => name !== 'content-length');
-  return pairs(raw)
-    .filter(([name]) => !hopByHop.has(name.toLowerCase()) && !named.includes(name.toLowerCase()))
-    .flat();
-}
-
-/**
- * Makes Node.js send a body in chunks, even for methods that usually have none: otherwise the app would parse it as a
- * request.
- */
-function framing({ headers }: IncomingMessage): string[] {
-  const encoding = headers['transfer-encoding'];
-  return encoding === undefined ? [] : ['Transfer-Encoding', encoding];
-}
-
-function pairs(raw: readonly string[]): [string, string][] {
-  return Array.from({ length: raw.length / 2 }, (_, i) => [raw[2 * i]!, raw[2 * i + 1]!]);
 }
 
 /** Headers that tell the app who made the request, and with which host name. */
@@ -181,7 +136,5 @@ function forwarded({ socket, headers }: IncomingMessage): string[] {
 
 /** Removes such headers from the client's request: apps believe the first value. */
 function unclaimed(raw: readonly string[]): string[] {
-  return pairs(raw)
-    .filter(([name]) => !/^(x-forwarded-.*|forwarded)$/i.test(name))
-    .flat();
+  return mapHeaders(raw, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value));
 }

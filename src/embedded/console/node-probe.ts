@@ -22,6 +22,7 @@ const paths: Readonly<Partial<Record<Component, string>>> = {
   marathon: '/ping',
   'mesos-dns': '/v1/version',
   console: '/health',
+  'load-balancer': '/health',
 };
 
 export function createNodeProbe(

@@ -13,6 +13,7 @@ import {
 import type { Clock } from '../../support/clock.ts';
 import type { Logger } from '../../support/logger.ts';
 import { type Admission, createNetwork, type Endpoint, type Network } from '../../support/network.ts';
+import type { PortForward } from '../../support/port-forward.ts';
 import { createNetlinkLookup } from '../access/netlink-lookup.ts';
 import { createOwnerAccess } from '../access/owner-access.ts';
 import { createSocketLookup } from '../access/socket-lookup.ts';
@@ -45,14 +46,16 @@ export async function startForwarder(
     report(status);
   };
   const nodes: ReadonlyMap<string, Node> = new Map(
-    spec.nodes.map((node) => [node.name, createNode(node, () => createNodePorts(options, tell))]),
+    spec.nodes.map((node) => [node.name, createNode(node, spec, () => createNodePorts(options, tell))]),
   );
   const answer = async (question: ForwarderQuestion, host: Socket): Promise<ForwarderAnswer> => {
     const { id, node } = question;
     if ('taskPorts' in question)
       return {
         id,
-        problems: (await nodes.get(node)?.tell(host, question.taskPorts)) ?? [`there is no node '${node}'`],
+        problems: (await nodes.get(node)?.tell(host, question.taskPorts, question.servicePorts ?? [])) ?? [
+          `there is no node '${node}'`,
+        ],
       };
     const { from, to } = question;
     return { id, admitted: (await dialler.hasDialled(from)) || (await admission.admit(to, from)) };
@@ -87,48 +90,65 @@ interface Node {
    * Call it when the node's host has connected, or its tasks' ports have changed. @returns why some of them can't be
    * opened
    */
-  tell(host: Socket, taskPorts: readonly number[]): Promise<string[]>;
+  tell(host: Socket, taskPorts: readonly number[], servicePorts: readonly number[]): Promise<string[]>;
   /** Call it when any host has disconnected. */
   left(host: Socket): void;
 }
 
-function createNode(spec: ForwardedNode, createPorts: () => NodePorts): Node {
+function createNode(spec: ForwardedNode, cluster: ForwarderSpec, createPorts: () => NodePorts): Node {
   const { address } = spec;
   const services = createPorts();
   const tasks = createPorts();
   let present: Socket | undefined;
   const openServices = () =>
     services.set(spec.services.map(({ protocol, at, port }) => ({ protocol, at, to: () => ({ address, port }) })));
-  const openTasks = (ports: readonly number[]) =>
-    tasks.set(
-      ports.flatMap((port) =>
+  const { begin, end } = spec.taskPorts ?? { begin: 0, end: -1 };
+  const alwaysOpen = Array.from({ length: end - begin + 1 }, (_, i) => begin + i);
+  const openTasks = (ports: readonly number[], servicePorts: readonly number[] = []) =>
+    tasks.set([
+      ...(spec.taskPorts ? alwaysOpen : ports).flatMap((port) =>
         (['tcp', 'udp'] as const).map((protocol) => ({
           protocol,
           at: { address: spec.tasksAt, port },
           to: () => ({ address, port }),
         })),
       ),
-    );
+      ...listServicePortForwards(spec, cluster, servicePorts),
+    ]);
   return {
     services,
     tasks,
-    begin() {
-      const { begin, end } = spec.taskPorts ?? { begin: 0, end: -1 };
-      const all = Array.from({ length: end - begin + 1 }, (_, i) => begin + i);
-      return Promise.all([present ? undefined : openServices(), spec.taskPorts ? openTasks(all) : undefined]);
-    },
-    async tell(host, taskPorts) {
+    begin: () => Promise.all([present ? undefined : openServices(), spec.taskPorts ? openTasks([]) : undefined]),
+    async tell(host, taskPorts, servicePorts) {
       present = host;
       await openServices();
-      return spec.taskPorts ? [] : openTasks(taskPorts);
+      return openTasks(taskPorts, servicePorts);
     },
     left(host) {
       if (host !== present) return;
       present = undefined;
       if (!spec.lasting) void services.set([]);
-      if (!spec.taskPorts) void tasks.set([]);
+      void openTasks([]);
     },
   };
+}
+
+/**
+ * Service ports are opened at the node's loopback address, so that several clusters can have the same ones. Of nodes that
+ * share an address, the first gets them.
+ */
+function listServicePortForwards(
+  node: ForwardedNode,
+  { nodes }: ForwarderSpec,
+  ports: readonly number[],
+): PortForward[] {
+  const host = node.services[0]?.at.address;
+  const neighbours = nodes.filter(({ services }) => services[0]?.at.address === host);
+  if (host === undefined || neighbours[0] !== node) return [];
+  const taken = neighbours.flatMap(({ services }) => services.map(({ at }) => at.port));
+  return ports
+    .filter((port) => !taken.includes(port))
+    .map((port) => ({ protocol: 'tcp', at: { address: host, port }, to: () => ({ address: node.address, port }) }));
 }
 
 /** Records the connections that the forwarder makes, since nodes ask who they come from. */

@@ -112,7 +112,7 @@ function addExecutor(agent: Agent, framework: AgentFramework, info: ExecutorInfo
 }
 
 function addTask(
-  { journal }: Agent,
+  { journal, context, openPorts }: Agent,
   executor: AgentExecutor,
   info: TaskInfo,
   container: string,
@@ -121,5 +121,7 @@ function addTask(
   const { frameworkId: fid } = executor;
   const eid = executor.info.executor_id.value;
   journal.record({ k: 'task', info, fid, eid, container, ...(group === undefined ? {} : { group }) });
+  // The node's load balancer has to give up the task's ports before the task starts.
+  if (context.watchTaskPorts) void openPorts?.();
   return executor.tasks.get(info.task_id.value)!;
 }

@@ -11,4 +11,5 @@ export const loadComponent: LoadComponent = {
   marathon: async () => (await import('../marathon/index.ts')).start,
   'mesos-dns': async () => (await import('../mesos-dns/index.ts')).start,
   console: async () => (await import('../console/index.ts')).start,
+  'load-balancer': async () => (await import('../load-balancer/index.ts')).start,
 };

@@ -8,6 +8,8 @@ import type { Endpoint } from '../../support/network.ts';
 export interface ForwarderLink {
   /** Opens the current ports of the node's tasks, and closes others; resolves when that is done, or impossible. */
   openTaskPorts(ports: readonly number[]): Promise<void>;
+  /** The same for the load balancer's service ports. */
+  openServicePorts(ports: readonly number[]): Promise<void>;
   /** Whether to serve a connection from outside of the cluster's network; without an answer, it is refused. */
   admits(local: Endpoint, remote: Endpoint): Promise<boolean>;
   close(): void;
@@ -28,6 +30,7 @@ export function connectForwarder(options: {
   const { clock, log, node } = options;
   const waiting = new Map<number, { text: string; answered: (answer?: ForwarderAnswer) => void }>();
   let taskPorts: readonly number[] = [];
+  let servicePorts: readonly number[] = [];
   let questions = 0;
   let socket: Socket;
   let cancel: Cancel | undefined;
@@ -47,7 +50,7 @@ export function connectForwarder(options: {
     });
 
   const sendPorts = async () => {
-    const answer = await ask({ taskPorts });
+    const answer = await ask({ taskPorts, ...(servicePorts.length > 0 ? { servicePorts } : {}) });
     for (const problem of answer?.problems ?? [])
       log.warn('a port of this node cannot be reached from your machine', { problem });
   };
@@ -74,6 +77,10 @@ export function connectForwarder(options: {
     async openTaskPorts(ports) {
       taskPorts = ports;
       // Otherwise the ports are sent after connecting; tasks don't wait for that.
+      if (!socket.connecting && socket.writable) await sendPorts();
+    },
+    async openServicePorts(ports) {
+      servicePorts = ports;
       if (!socket.connecting && socket.writable) await sendPorts();
     },
     admits: async (local, remote) => (await ask({ from: remote, to: local }))?.admitted === true,

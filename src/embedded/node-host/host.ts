@@ -21,6 +21,7 @@ import { openSocket, socketReopener } from './control-socket.ts';
 import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
 import { createLogFile, type LogFile } from './log-file.ts';
 import { endOtherProcesses, noteStopOfTasks } from './other-processes.ts';
+import { createPortHooks } from './port-hooks.ts';
 import { programStart } from './program.ts';
 import { createReporter } from './status-file.ts';
 import { createLogStream, type LogStream } from './stream-log.ts';
@@ -167,6 +168,7 @@ function superviseAll(host: Running, scope: Scope, load: LoadComponent, control:
       : connectForwarder({ socketPath: spec.forwarderSocket, node: spec.node, clock, log });
   scope.defer(() => forwarder?.close());
   const admissionFor = admissionBy(spec.access, forwarder);
+  const portHooks = createPortHooks(spec, forwarder);
   const reporter =
     spec.statusFile === undefined
       ? undefined
@@ -182,7 +184,7 @@ function superviseAll(host: Running, scope: Scope, load: LoadComponent, control:
       appClock,
       random: seed === undefined ? Math.random : seededRandom(`${seed}/${component}`),
       createNetwork: () => createNetwork(spec.address, admissionFor?.(own.log), keys, spec.credentials),
-      ...(forwarder ? { openTaskPorts: forwarder.openTaskPorts } : {}),
+      portHooks,
       cut: host.cut,
       onEvent(event) {
         logEvent(log, event);

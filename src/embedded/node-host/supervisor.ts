@@ -3,13 +3,7 @@ import type { Cancel, Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import type { Logger } from '../../support/logger.ts';
 import type { Network } from '../../support/network.ts';
-import {
-  type RunningService,
-  type ServiceContext,
-  type ServiceExit,
-  StartError,
-  type StartService,
-} from '../service.ts';
+import { type PortHooks, type RunningService, type ServiceExit, StartError, type StartService } from '../service.ts';
 import { nextRestartDelay } from './backoff.ts';
 
 /** One service of the node, kept running. */
@@ -33,7 +27,7 @@ export interface SupervisorOptions {
   random: () => number;
   /** Creates a new network for each run of the service. */
   createNetwork: () => Network;
-  openTaskPorts?: ServiceContext['openTaskPorts'];
+  portHooks?: PortHooks;
   cut: readonly string[];
   onEvent: (event: ControlEvent) => void;
   /** How long to wait for a service to stop before giving it up. */
@@ -145,7 +139,7 @@ async function begin(supervised: Supervised, run: Run): Promise<RunningService |
       appClock: options.appClock,
       random: options.random,
       network: run.network,
-      ...(options.openTaskPorts ? { openTaskPorts: options.openTaskPorts } : {}),
+      ...options.portHooks,
     });
   } catch (error) {
     const code = error instanceof StartError ? error.exitCode : 1;

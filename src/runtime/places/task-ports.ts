@@ -2,38 +2,40 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { NodeSite, PortRange, Site } from '../../plan/types.ts';
-import { portNames } from '../../protocols/components.ts';
+import { mergeRanges } from '../../protocols/mesos/ranges.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { SiteRequest } from '../types.ts';
 import { clash, portsOf } from './claims.ts';
 import type { KnownPorts } from './find-places.ts';
-import { beginningAt, findPortRange, isAtNode, taskPortSpaces } from './places.ts';
+import { beginningAt, findPortRange, taskPortSpaces } from './places.ts';
 import { type Taken, withoutOthersClaims } from './port-problems.ts';
 
 /** A node's ports at 127.0.0.1. */
 export interface LocalPorts {
   taskPorts: PortRange;
-  /** For names that end in .localhost. */
+  /** The console's port for names that end in .localhost. */
   names: number;
+  /** The load balancer's port for such names. The site of a cluster that never had a balancer has 0 instead. */
+  balancer?: number | undefined;
 }
 
 /** Adds the node's ports at 127.0.0.1 to its others. */
 export function withLocalPorts(
-  { taskPorts, names }: LocalPorts,
+  { taskPorts, names, balancer }: LocalPorts,
   { ports, published }: Pick<NodeSite, 'ports' | 'published'>,
 ): Pick<NodeSite, 'taskPorts' | 'ports' | 'published'> {
-  const own = <T>(value: T) =>
-    Object.fromEntries(portNames.filter((name) => !isAtNode(name)).map((name) => [name, value]));
+  const own = { 'console-apps': names, 'load-balancer-apps': balancer ?? 0 };
+  const atLocalhost = Object.entries(own).map(([name, port]) => [name, { host: '127.0.0.1', port }]);
   return {
     taskPorts,
-    ports: { ...ports, ...own(names) },
-    published: { ...published, ...own({ host: '127.0.0.1', port: names }) },
+    ports: { ...ports, ...own },
+    published: { ...published, ...Object.fromEntries(atLocalhost) },
   };
 }
 
 /** What a node claims at 127.0.0.1, in as few ranges as possible. */
-export function localClaims({ taskPorts: { begin, end }, names }: LocalPorts): PortRange[] {
-  return names === end + 1 ? [{ begin, end: names }] : [{ begin, end }, single(names)];
+export function localClaims({ taskPorts, names, balancer }: LocalPorts): PortRange[] {
+  return mergeRanges([taskPorts, ...[names, balancer].flatMap((port) => (port ? single(port) : []))]);
 }
 
 /**
@@ -79,13 +81,24 @@ export function findLocalPorts(
       },
     );
   };
-  return request.nodes.map(({ name, taskPorts: count = nodeDefaults.ports }, i) => {
+  const found = request.nodes.map(({ name, taskPorts: count = nodeDefaults.ports }, i) => {
     const site = kept.find((node) => node.name === name);
     const had: KnownPorts = known?.nodes.find((node) => node.name === name)?.ports ?? {};
     const names = had['console-apps'] ?? (i === 0 ? request.ports['console-apps'] : undefined);
     if (site) return { taskPorts: site.taskPorts, names: names ?? free(1, name).begin };
     const { begin, end } = free(count + 1, name);
     return { taskPorts: { begin, end: end - 1 }, names: names ?? end };
+  });
+  // The balancer's ports come last, so that the others are the same without it.
+  const had = request.nodes.map(
+    ({ name }) => known?.nodes.find((node) => node.name === name)?.ports['load-balancer-apps'],
+  );
+  const isWanted = request.components?.includes('load-balancer');
+  if (isWanted) had[0] ||= request.ports['load-balancer-apps'];
+  occupied.push(...found.flatMap((ports, i) => localClaims({ ...ports, balancer: had[i] })));
+  return found.map((ports, i) => {
+    const balancer = had[i] || (isWanted ? free(1, request.nodes[i]!.name).begin : undefined);
+    return balancer ? { ...ports, balancer } : ports;
   });
 }
 

@@ -34,10 +34,11 @@ describe('the record of a released version', () => {
     expect(migrateClusterRecord(begun)).not.toHaveProperty('plan');
   });
 
-  it('b77af15 only gets the default budgets, and one that was migrated before stays as it is', () => {
+  it('b77af15 only gets the default budgets and no load balancer, and one that was migrated before stays as it is', () => {
     const record = stored('b77af15');
     const { budgets } = applyDefaults({}, 'demo');
-    expect(migrateClusterRecord(record)).toEqual({ ...record, config: { ...record.config, budgets } });
+    const components = { ...record.config.components, 'load-balancer': { leftOut: 'newer', env: {}, flags: {} } };
+    expect(migrateClusterRecord(record)).toEqual({ ...record, config: { ...record.config, budgets, components } });
     const once = migrateClusterRecord(stored('57d14b0'));
     expect(migrateClusterRecord(once)).toEqual(once);
   });

@@ -23,7 +23,7 @@ describe('the plan of real programs in Docker', () => {
     expect(plan.engine).toBe('mesos');
     const [host, ...real] = node.units;
     expect([host?.id, host?.services.map(({ component }) => component)]).toEqual(['node-1', ['console']]);
-    const others = components.filter((component) => component !== 'console');
+    const others = components.filter((component) => component !== 'console' && component !== 'load-balancer');
     expect(real.map(({ id }) => id)).toEqual(others.map((component) => `node-1/${component}`));
     for (const { services } of real)
       expect(services[0]?.image).toBe(imageOf(applyDefaults({}, 'x'), services[0]!.component, 'clusterd').reference);

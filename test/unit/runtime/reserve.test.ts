@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { PortName, PortRange, Site } from '../../../src/plan/types.ts';
+import { components } from '../../../src/protocols/components.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { writeClaims } from '../../../src/runtime/places/claims.ts';
 import { overlaps } from '../../../src/runtime/places/places.ts';
@@ -62,6 +63,21 @@ function expectDisjoint(ranges: readonly PortRange[]) {
 }
 
 describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
+  it('gain a port for the browsers of each load balancer when it is turned on, and keep all others', async () => {
+    const before = await reserve(siteRequest('balanced'));
+    const site = await reserve({ ...siteRequest('balanced'), components }, before);
+    const ports = site.nodes.map((node) => node.ports['load-balancer-apps']);
+    expect(site.nodes.map((node) => ({ ...node.ports, 'load-balancer-apps': 0 }))).toEqual(
+      before.nodes.map((node) => node.ports),
+    );
+    const singles = [...ports, ...site.nodes.map((node) => node.ports['console-apps'])];
+    expectDisjoint([...taskPorts(site), ...singles.map((port) => ({ begin: port, end: port }))]);
+    expect(site.nodes.map(({ published }) => published['load-balancer-apps'])).toEqual(
+      ports.map((port) => ({ host: '127.0.0.1', port })),
+    );
+    expect(await reserve({ ...siteRequest('balanced'), components }, site)).toEqual(site);
+  });
+
   it('are an address for each node with the standard ports, without remarks', async () => {
     const site = await reserve(siteRequest('plain'));
     const [first] = site.nodes;
@@ -70,7 +86,7 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     expect(new Set(site.nodes.map(({ address }) => address)).size).toBe(3);
     for (const node of site.nodes) {
       expect(node.address).toMatch(/^127\.(?!0\.[01]\.)/);
-      expect(node.ports).toEqual({ ...standard, 'console-apps': expect.any(Number) });
+      expect(node.ports).toEqual({ ...standard, 'console-apps': expect.any(Number), 'load-balancer-apps': 0 });
       expect(node.published.marathon).toEqual({ host: node.address, port: standard.marathon });
       expect(node.taskPorts.end - node.taskPorts.begin + 1).toBe(20);
     }
@@ -149,7 +165,7 @@ describe.skipIf(notLinux)('a port that is taken', () => {
   it('moves on every node, and the remark says which, whose and what to do', async () => {
     await listen(standard.marathon, '0.0.0.0');
     const site = await reserve(siteRequest('shifted'));
-    const { 'console-apps': _, ...atNodes } = standard;
+    const { 'console-apps': _, 'load-balancer-apps': __, ...atNodes } = standard;
     for (const node of site.nodes)
       expect(node.ports).toMatchObject({ ...atNodes, marathon: standard.marathon + 10_000 });
     expect(site.remarks).toHaveLength(1);
@@ -219,16 +235,16 @@ describe('a block of ports', () => {
   it('is used for each node if they all share an address', async () => {
     const site = await reserve(request('blocks'));
     expect(site.nodes.map(({ address }) => address)).toEqual(['127.0.0.1', '127.0.0.1', '127.0.0.1']);
-    const ports = site.nodes.flatMap((node) => Object.values(node.ports));
-    expect(new Set(ports).size).toBe(30);
+    const ports = site.nodes.flatMap((node) => Object.values(node.ports).filter(Boolean));
+    expect(new Set(ports).size).toBe(33);
     expectDisjoint(taskPorts(site));
     expect(await reserve(request('blocks'), site)).toEqual(site);
   });
 
   it("isn't shared with another cluster", async () => {
     const sites = await Promise.all(['one', 'two', 'three'].map((name) => reserve(request(name))));
-    const ports = sites.flatMap(({ nodes }) => nodes.flatMap((node) => Object.values(node.ports)));
-    expect(new Set(ports).size).toBe(90);
+    const ports = sites.flatMap(({ nodes }) => nodes.flatMap((node) => Object.values(node.ports).filter(Boolean)));
+    expect(new Set(ports).size).toBe(99);
   });
 
   it('is skipped when one of its ports is taken', async () => {
@@ -237,7 +253,7 @@ describe('a block of ports', () => {
     const { ports } = before.nodes[0]!;
     await listen(ports.marathon, '127.0.0.1');
     const after = await reserve(request('busy'));
-    expect(after.nodes.flatMap((node) => Object.values(node.ports))).not.toContain(ports.marathon);
+    expect(after.nodes.flatMap((node) => Object.values(node.ports).filter(Boolean))).not.toContain(ports.marathon);
   });
 
   it('has the fixed ports only for the first node', async () => {

@@ -1,0 +1,80 @@
+import type { ProxyReply } from '../../support/http-proxy.ts';
+import type { Balancer } from './balancer.ts';
+import type { Backend, Instance } from './routes.ts';
+
+/** Why an instance didn't serve a request. */
+export interface Failure {
+  error: Error;
+  /** `unsent`: there was no connection. `repeatable`: the request was sent, but sending it again does no harm. */
+  kind: 'unsent' | 'repeatable' | 'final' | 'timeout';
+}
+
+/** Serves a client by one instance. Resolves without a failure if that has worked, or if the client has left. */
+type Attempt = (instance: Instance, isFirst: boolean) => Promise<Failure | undefined>;
+
+/** If all instances refuse, Marathon may be about to report their successors, so they are tried for a while. */
+const retry = { everyMs: 100, forMs: 2_000 };
+const mostRepeats = 3;
+
+/**
+ * Tries the backend's instances in turn, always by the latest routes.
+ * @param cookie names the instance to begin with
+ * @returns the response for the client if no instance has served it
+ */
+export async function tryInstances(
+  balancer: Balancer,
+  backend: Backend,
+  cookie: string | undefined,
+  attempt: Attempt,
+): Promise<ProxyReply | undefined> {
+  const { clock } = balancer.context;
+  const refusing: string[] = [];
+  let reply: ProxyReply | undefined;
+  let deadline: number | undefined;
+  for (let repeats = 0; ; ) {
+    const current = balancer.routes.byKey.get(backend.key);
+    const instance = current && selectInstance(balancer, current, refusing, cookie);
+    if (!instance) {
+      if (deadline === undefined || clock.monotonic() > deadline) return reply ?? describeShortage(backend);
+      await new Promise<void>((resolve) => clock.after(retry.everyMs, resolve));
+      refusing.length = 0;
+      continue;
+    }
+    const failure = await attempt(instance, reply === undefined);
+    if (!failure) return undefined;
+    reply = describeFailure(backend, instance, failure);
+    deadline ??= clock.monotonic() + retry.forMs;
+    if (failure.kind === 'unsent') {
+      refusing.push(instance.address);
+      balancer.failedAt.set(instance.address, clock.monotonic());
+    } else if (failure.kind !== 'repeatable' || ++repeats > mostRepeats) return reply;
+  }
+}
+
+function selectInstance(
+  { turns, failedAt }: Balancer,
+  { key, instances }: Backend,
+  refusing: readonly string[],
+  cookie: string | undefined,
+): Instance | undefined {
+  const untried = refusing.length === 0 ? instances : instances.filter(({ address }) => !refusing.includes(address));
+  const working = failedAt.size === 0 ? untried : untried.filter(({ address }) => !failedAt.has(address));
+  const candidates = working.length > 0 ? working : untried;
+  const named = cookie === undefined ? undefined : candidates.find((instance) => instance.cookie === cookie);
+  if (named || candidates.length === 0) return named;
+  const turn = turns.get(key) ?? 0;
+  turns.set(key, turn + 1);
+  return candidates[turn % candidates.length];
+}
+
+function describeShortage({ name, hasTasks }: Backend): ProxyReply {
+  const text = `${name} has no ${hasTasks ? 'healthy' : 'running'} instance. \`devcluster apps\` says why.`;
+  return { status: 503, text };
+}
+
+function describeFailure({ name }: Backend, { address }: Instance, { kind, error }: Failure): ProxyReply {
+  const instance = `The instance of ${name} at ${address}`;
+  if (kind === 'unsent') return { status: 503, text: `${instance} can't be reached: ${error.message}.` };
+  if (kind === 'timeout') return { status: 504, text: `${instance} didn't respond in time.` };
+  return { status: 502, text: `${instance} sent no valid response: ${error.message}.` };
+}

@@ -1,0 +1,113 @@
+import { isIP } from 'node:net';
+import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import type { ProxyReply } from '../../support/http-proxy.ts';
+import type { Routes, ServiceBackend } from './routes.ts';
+
+/** How a port chooses the backend for a request. */
+export type Frontend = 'service' | 'http' | 'https' | 'admin' | 'appId' | 'browsers';
+
+export interface Call {
+  frontend: Frontend;
+  port: number;
+  /** The header `Host`, and the path with its query. */
+  host: string;
+  path: string;
+  appId: string | undefined;
+  /** The name in the TLS handshake, which may be empty; undefined without TLS. */
+  serverName: string | undefined;
+  mayBeBrowser: boolean;
+}
+
+/** The request as the app gets it. */
+export interface Target extends Pick<Call, 'host' | 'path' | 'port'> {
+  backend: ServiceBackend;
+  /** What the browser has appended to the virtual host: `.<cluster>.localhost:<port>`. */
+  suffix?: string;
+}
+
+type FrontendSettings = Pick<BalancerSettings, 'browsers' | 'clusterNames'>;
+
+export function routeCall(routes: Routes, call: Call, settings: FrontendSettings): Target | ProxyReply {
+  const name = call.host.replace(/:\d*$/, '').toLowerCase();
+  switch (call.frontend) {
+    case 'http':
+      return routeByHost(routes, call, name, `https://${name}`);
+    case 'https':
+      return routeByHost(routes, call, call.serverName?.toLowerCase() ?? '');
+    case 'browsers':
+      return routeBrowser(routes, call, name, settings);
+    case 'admin':
+      if (call.path === '/_haproxy_health_check') return { status: 200, text: 'Service ready.' };
+      return { status: 404, text: 'Only /_haproxy_health_check is served here.' };
+    default:
+      // A page with another host name may have pointed that name here to read the apps (DNS rebinding).
+      if (call.mayBeBrowser && !isKnownName(routes, name, settings)) return describeUnknownHost(name);
+      return call.frontend === 'appId' ? routeByAppId(routes, call) : routeByPort(routes, call, call.port);
+  }
+}
+
+function routeBrowser(routes: Routes, call: Call, name: string, { browsers }: FrontendSettings): Target | ProxyReply {
+  if (call.appId !== undefined && isLocalName(name)) return routeByAppId(routes, call);
+  const virtualHost = removeDomain(name, browsers.domain);
+  if (/^\d+$/.test(virtualHost)) return routeByPort(routes, call, Number(virtualHost));
+  const hasTls = call.serverName !== undefined;
+  const asInProduction = { ...call, host: virtualHost, port: hasTls ? 443 : 80 };
+  // The same port takes TLS too.
+  const target = routeByHost(routes, asInProduction, virtualHost, hasTls ? undefined : `https://${call.host}`);
+  if ('status' in target || virtualHost === name) return target;
+  return { ...target, suffix: call.host.slice(virtualHost.length).toLowerCase() };
+}
+
+/** As in marathon-lb, the rule of an app without instances lets a later rule have the request. */
+function routeByHost(routes: Routes, call: Call, name: string, secureOrigin?: string): Target | ProxyReply {
+  const backends = routes.byHost.get(name);
+  if (!backends) return describeUnknownHost(name);
+  const matching = backends.filter((backend) => matchesPath(backend, call.path));
+  const backend = matching.find(({ instances }) => instances.length > 0) ?? matching[0];
+  if (!backend) return { status: 503, text: `No app with the virtual host '${name}' has a rule for this path.` };
+  if (secureOrigin !== undefined && backend.service.redirectsToHttps) return redirectTo(secureOrigin + call.path);
+  return applyLabels(backend, call, name);
+}
+
+function matchesPath({ service: { path: rule } }: ServiceBackend, path: string): boolean {
+  if (!rule?.ignoresCase) return rule?.prefixes.some((prefix) => path.startsWith(prefix)) ?? true;
+  return rule.prefixes.some((prefix) => path.toLowerCase().startsWith(prefix.toLowerCase()));
+}
+
+function routeByAppId(routes: Routes, call: Call): Target | ProxyReply {
+  const backend = routes.byAppId.get(call.appId ?? '');
+  if (backend) return applyLabels(backend, call);
+  return { status: 503, text: `X-Marathon-App-Id is '${call.appId ?? ''}', and no such app has a port in HTTP mode.` };
+}
+
+function routeByPort(routes: Routes, call: Call, port: number): Target | ProxyReply {
+  const backend = routes.byPort.get(port);
+  if (backend?.service) return applyLabels(backend as ServiceBackend, { ...call, port });
+  return { status: 503, text: `No app with the label HAPROXY_GROUP has the service port ${port}.` };
+}
+
+function applyLabels(backend: ServiceBackend, { host, path, port }: Call, virtualHost?: string): Target | ProxyReply {
+  const { rootRedirect, strippedPrefix, virtualHosts } = backend.service;
+  if (rootRedirect && virtualHost && path === '/') return redirectTo(rootRedirect);
+  if (!strippedPrefix) return { backend, host, path, port };
+  const rest = path.startsWith(strippedPrefix) ? path.slice(strippedPrefix.length).replace(/^\/?/, '/') : path;
+  return { backend, host: virtualHost ?? virtualHosts[0] ?? host, path: rest, port };
+}
+
+function isKnownName(routes: Routes, name: string, { browsers, clusterNames }: FrontendSettings): boolean {
+  if (isLocalName(name) || name.endsWith(`.${browsers.domain}`) || routes.byHost.has(name)) return true;
+  return clusterNames.some((known) => (known.startsWith('.') ? name.endsWith(known) : name === known));
+}
+
+const isLocalName = (name: string): boolean => name === 'localhost' || isIP(name.replace(/^\[|\]$/g, '')) !== 0;
+
+function removeDomain(name: string, domain: string): string {
+  return name.endsWith(`.${domain}`) ? name.slice(0, -domain.length - 1) : name;
+}
+
+const redirectTo = (location: string): ProxyReply => ({ status: 301, text: `Moved to ${location}`, location });
+
+function describeUnknownHost(name: string): ProxyReply {
+  const text = `No app has the virtual host '${name}'. An app gets it by the labels HAPROXY_GROUP and HAPROXY_0_VHOST.`;
+  return { status: 503, text };
+}

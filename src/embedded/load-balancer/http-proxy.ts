@@ -1,0 +1,130 @@
+import { type ClientRequest, type IncomingMessage, type ServerResponse, request as startRequest } from 'node:http';
+import { systemCode } from '../../support/errors.ts';
+import {
+  hasBody,
+  isRepeatable,
+  listFramingHeaders,
+  relayResponse,
+  removeHopByHop,
+  sendReply,
+} from '../../support/http-proxy.ts';
+import { type Failure, tryInstances } from './attempts.ts';
+import type { Balancer } from './balancer.ts';
+import type { Target } from './frontends.ts';
+import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
+import type { Instance } from './routes.ts';
+
+/** One request of a client, for which several instances may be tried. */
+interface Forwarding {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly target: Target;
+  readonly headers: string[];
+  readonly cookie: string | undefined;
+  /** The body as far as it was read; undefined once that is too much to keep for another attempt. */
+  chunks: Buffer[] | undefined;
+}
+
+const mostKeptBytes = 64 << 10;
+
+export async function proxyRequest(
+  balancer: Balancer,
+  target: Target,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const headers = buildRequestHeaders(removeHopByHop(request.rawHeaders), request, target);
+  const isSafe = isRepeatable(request);
+  // Node.js would send the empty body of a POST in chunks, which some servers refuse.
+  if (!isSafe && !hasBody(request) && !request.headers['content-length']) headers.push('Content-Length', '0');
+  headers.push(...listFramingHeaders(request));
+  const cookie = readStickyCookie(request, target);
+  const forwarding: Forwarding = { request, response, target, headers, cookie, chunks: [] };
+  const reply = await tryInstances(balancer, target.backend, cookie, (instance, isFirst) =>
+    // An app may close an idle connection just as a request is sent, so only requests that can be repeated risk that.
+    send(balancer, forwarding, instance, isSafe && isFirst ? 'reusing' : 'fresh'),
+  );
+  if (!reply) return;
+  sendReply(response, reply);
+  request.resume();
+}
+
+function send(
+  balancer: Balancer,
+  forwarding: Forwarding,
+  instance: Instance,
+  agent: keyof Balancer['agents'],
+): Promise<Failure | undefined> {
+  const { request, response, target, headers, cookie } = forwarding;
+  const { silenceMs } = balancer.settings;
+  return new Promise((resolve) => {
+    if (response.destroyed) return resolve(undefined);
+    const { host, port, address } = instance;
+    const options = { host, port, method: request.method, path: target.path, headers, agent: balancer.agents[agent] };
+    // Without a server name, Node.js works one out for each request.
+    const upstream = startRequest(Object.assign(options, { servername: '', maxHeaderSize: 64 << 10 }));
+    const exchange = { address, client: response, upstream };
+    const abort = () => upstream.destroy();
+    let isSent = false;
+    let error: Error | undefined;
+    balancer.exchanges.add(exchange);
+    response.on('close', abort);
+    if (silenceMs)
+      upstream.setTimeout(silenceMs, () => upstream.destroy(Object.assign(new Error('silent'), { code: 'ETIMEDOUT' })));
+    whenConnected(upstream, () => {
+      isSent = true;
+      sendBody(forwarding, upstream);
+    });
+    upstream.on('response', (from) => {
+      const newInstance = instance.cookie === cookie ? undefined : instance;
+      relayResponse(from, response, buildResponseHeaders(from.rawHeaders, target, balancer.routes, newInstance));
+      resolve(undefined);
+    });
+    upstream.on('error', (cause) => (error ??= cause));
+    upstream.on('close', () => {
+      balancer.exchanges.delete(exchange);
+      response.off('close', abort);
+      // The app may have responded without reading the whole body.
+      if (response.headersSent) return void request.resume();
+      error ??= new Error('it closed the connection');
+      resolve({ error, kind: isSent ? classifyFailure(forwarding, upstream, error) : 'unsent' });
+    });
+  });
+}
+
+function whenConnected(upstream: ClientRequest, listener: () => void): void {
+  if (upstream.reusedSocket) listener();
+  else upstream.once('socket', (socket) => (socket.connecting ? socket.once('connect', listener) : listener()));
+}
+
+/** Streams the body no faster than the app reads it, after the part that an earlier attempt has read. */
+function sendBody(forwarding: Forwarding, upstream: ClientRequest): void {
+  const { request, chunks = [] } = forwarding;
+  if (!hasBody(request)) return void upstream.end();
+  let bytes = 0;
+  const write = (chunk: Buffer) => {
+    bytes += chunk.length;
+    if (bytes > mostKeptBytes) forwarding.chunks = undefined;
+    forwarding.chunks?.push(chunk);
+    if (!upstream.write(chunk)) request.pause();
+  };
+  const end = () => upstream.end();
+  request.on('data', write).resume();
+  for (const chunk of chunks.splice(0)) write(chunk);
+  if (request.readableEnded) end();
+  else request.once('end', end);
+  upstream.on('drain', () => request.resume());
+  upstream.prependOnceListener('close', () => request.off('data', write).off('end', end).pause());
+}
+
+/**
+ * The system resets a connection that is closed with unread data, as when an app shuts down while connections wait to be
+ * accepted. So after a reset even a POST is repeated, whereas an orderly close may follow its processing.
+ */
+function classifyFailure({ request, chunks }: Forwarding, upstream: ClientRequest, error: Error): Failure['kind'] {
+  const code = systemCode(error);
+  if (code === 'ETIMEDOUT') return 'timeout';
+  const isReset = (code === 'ECONNRESET' || code === 'EPIPE') && 'syscall' in error;
+  if (isReset && chunks) return 'repeatable';
+  return isRepeatable(request) && (upstream.reusedSocket || code === 'EHOSTUNREACH') ? 'repeatable' : 'final';
+}

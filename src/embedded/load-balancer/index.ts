@@ -1,0 +1,72 @@
+import { type BalancerHealth, type BalancerSettings, balancerVariable } from '../../protocols/marathon-lb/settings.ts';
+import { createHttpServer } from '../../support/http-server.ts';
+import { createScope, type Scope } from '../../support/scope.ts';
+import type { StartService } from '../service.ts';
+import { type Balancer, createBalancer, sweep } from './balancer.ts';
+import { createConnections } from './connections.ts';
+import { createListeners, type Listeners, listen } from './listeners.ts';
+import { watchMarathon } from './marathon.ts';
+import { buildRoutes } from './routes.ts';
+
+const sweepMs = 1_000;
+
+/** A node's load balancer, which serves apps as marathon-lb does by their labels. */
+export const start: StartService = async (context) => {
+  const balancer = createBalancer(JSON.parse(context.env[balancerVariable] ?? '') as BalancerSettings, context);
+  const scope = createScope();
+  try {
+    const listeners = await serveClients(balancer, scope);
+    await serveHealth(balancer, listeners, scope);
+    followApps(balancer, listeners, scope);
+  } catch (error) {
+    await scope.close();
+    throw error;
+  }
+  return { exited: new Promise(() => {}), ready: Promise.resolve(), stop: () => scope.close() };
+};
+
+async function serveClients(balancer: Balancer, scope: Scope): Promise<Listeners> {
+  const connections = createConnections(balancer);
+  scope.defer(() => {
+    connections.close();
+    for (const agent of Object.values(balancer.agents)) agent.destroy();
+  });
+  const forBrowsers = await listen(balancer, balancer.settings.browsers, connections.accept);
+  scope.defer(() => void forBrowsers.close());
+  const listeners = createListeners(balancer, connections.accept);
+  scope.defer(listeners.close);
+  return listeners;
+}
+
+async function serveHealth(balancer: Balancer, listeners: Listeners, scope: Scope): Promise<void> {
+  const { settings, context } = balancer;
+  const report = (): BalancerHealth => ({ problems: [...balancer.routes.problems, ...listeners.listProblems()] });
+  const server = createHttpServer({
+    log: context.log,
+    allowedHosts: { names: [] },
+    routes: [{ method: 'GET', path: /^\/health$/, handler: () => ({ status: 200, body: report() }) }],
+  });
+  scope.defer(() => server.close());
+  await server.listen(settings.statusPort, settings.address, context.network);
+}
+
+function followApps(balancer: Balancer, listeners: Listeners, scope: Scope): void {
+  const { settings, context } = balancer;
+  if (context.watchTaskPorts) scope.defer(context.watchTaskPorts(listeners.yieldPorts));
+  scope.defer(
+    context.clock.every(sweepMs, () => {
+      sweep(balancer);
+      listeners.update();
+    }),
+  );
+  const watching = watchMarathon({
+    settings,
+    context,
+    signal: scope.signal,
+    onChange(workloads) {
+      balancer.routes = buildRoutes(workloads, settings, balancer.routes);
+      listeners.update();
+    },
+  });
+  scope.defer(() => watching);
+}

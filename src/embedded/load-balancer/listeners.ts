@@ -1,0 +1,91 @@
+import { createServer, type Server, type Socket } from 'node:net';
+import { coalesce } from '../../support/coalesce.ts';
+import { messageOf, systemCode } from '../../support/errors.ts';
+import type { Balancer } from './balancer.ts';
+
+/** The ports at the node's address, which come and go with the apps. */
+export interface Listeners {
+  /** Closes at once the ports that aren't wanted any more, and opens the others. Those that failed are tried again. */
+  update(): void;
+  /** Leaves these ports to the node's tasks. The agent knows them before it starts a task, and Marathon only later. */
+  yieldPorts(taskPorts: readonly number[]): void;
+  listProblems(): string[];
+  close(): Promise<void>;
+}
+
+export async function listen(
+  { context }: Balancer,
+  at: { host: string; port: number },
+  accept: (client: Socket) => void,
+): Promise<Server> {
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, accept);
+  await context.network.listen(server, { host: at.host, port: at.port, backlog: 4096, forApps: true });
+  return server.on('error', () => {});
+}
+
+export function createListeners(balancer: Balancer, accept: (client: Socket) => void): Listeners {
+  const { settings, context } = balancer;
+  const open = new Map<number, Server>();
+  const failures = new Map<number, string>();
+  let taskPorts: readonly number[] = [];
+  let wanted = new Set<number>();
+  let announced = '';
+
+  const openPort = async (port: number) => {
+    try {
+      const server = await listen(balancer, { host: settings.address, port }, accept);
+      if (wanted.has(port)) open.set(port, server);
+      else server.close();
+      failures.delete(port);
+    } catch (error) {
+      if (!failures.has(port)) context.log.warn('a port cannot be opened', { port, error: messageOf(error) });
+      failures.set(port, describeListenError(error));
+    }
+  };
+  const openMissing = coalesce(async () => {
+    await Promise.all([...wanted].filter((port) => !open.has(port)).map(openPort));
+    const servicePorts = [...open.keys()].filter((port) => balancer.routes.byPort.get(port)?.service);
+    if (servicePorts.join() === announced) return;
+    announced = servicePorts.join();
+    void context.openServicePorts?.(servicePorts);
+  });
+  const setWanted = (ports: readonly number[]) => {
+    wanted = new Set(ports);
+    for (const port of failures.keys()) if (!wanted.has(port)) failures.delete(port);
+    for (const [port, server] of open) if (!wanted.has(port) && open.delete(port)) server.close();
+    return openMissing();
+  };
+  const update = () => void setWanted(listWantedPorts(balancer, taskPorts));
+  return {
+    update,
+    yieldPorts(ports) {
+      taskPorts = ports;
+      update();
+    },
+    listProblems: () =>
+      [...balancer.routes.byPort].flatMap(([port, { name }]) => {
+        const reason = settings.reservedPorts.includes(port) ? reserved : failures.get(port);
+        return reason ? `the load balancer doesn't serve ${name} on port ${port}: ${reason}` : [];
+      }),
+    close: () => setWanted([]),
+  };
+}
+
+const reserved = 'it belongs to the cluster or to network.fixedPorts. The label HAPROXY_0_PORT selects another';
+
+function describeListenError(error: unknown): string {
+  if (systemCode(error) === 'EADDRINUSE') return 'another program or cluster uses it';
+  return systemCode(error) === 'EACCES' ? 'only root may open it' : messageOf(error);
+}
+
+/** As in marathon-lb, the port of an app without instances is closed. In HTTP mode, unhealthy ones get a 503 instead. */
+function listWantedPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
+  if (!settings.ports) return [];
+  const served = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {
+    const isServed = instances.length > 0 || (hasTasks && service?.mode === 'http');
+    return isServed && !(service && routes.isReplaced) ? port : [];
+  });
+  const own = routes.isReplaced ? [] : Object.values(settings.ports).filter((port) => !routes.byPort.has(port));
+  const taken = new Set([...settings.reservedPorts, ...taskPorts, ...routes.taskPorts]);
+  return [...own, ...served].filter((port) => !taken.has(port));
+}

@@ -1,0 +1,95 @@
+import { eventData } from '../../protocols/event-stream.ts';
+import { endWithLeader } from '../../protocols/leading-stream.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, MarathonEventType } from '../../protocols/marathon/types.ts';
+import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import { coalesce } from '../../support/coalesce.ts';
+import { messageOf } from '../../support/errors.ts';
+import { httpJson, httpStream } from '../../support/http-client.ts';
+import { sleep } from '../../support/retry.ts';
+import type { ServiceContext } from '../service.ts';
+import type { Workloads } from './tasks.ts';
+
+const eventTypes: readonly MarathonEventType[] = [
+  'api_post_event',
+  'status_update_event',
+  'instance_changed_event',
+  'health_status_changed_event',
+  'instance_health_changed_event',
+  'app_terminated_event',
+  'deployment_info',
+  'deployment_success',
+];
+
+/** After this time without a response, the next Marathon is tried. */
+const timeoutMs = { leader: 2_000, apps: 30_000 };
+const reconnectMs = 100;
+/** The least pause between two readings. After a slow one the pause is as long, so that Marathon has time for its work. */
+const pauseMs = 10;
+
+export interface MarathonWatch {
+  settings: Pick<BalancerSettings, 'marathon' | 'servesVips'>;
+  context: Pick<ServiceContext, 'network' | 'clock' | 'log'>;
+  signal: AbortSignal;
+  onChange(workloads: Workloads): void;
+}
+
+/** Reads all apps after each event that may change a route, until the signal is aborted. Never rejects. */
+export async function watchMarathon(watch: MarathonWatch): Promise<void> {
+  const { settings, context, signal } = watch;
+  for (let attempt = 0, failures = 0; !signal.aborted; attempt++) {
+    const url = settings.marathon[attempt % settings.marathon.length]!;
+    try {
+      await followEvents(watch, url, () => (failures = 0));
+    } catch (error) {
+      if (failures++ === 0 && !signal.aborted)
+        context.log.info('waiting for Marathon; the routes stay as they are', { url, error: messageOf(error) });
+    }
+    await sleep(reconnectMs * Math.min(failures + 1, 5), signal).catch(() => {});
+  }
+}
+
+/** Subscribes before the first reading, so that no change is missed. A reading that fails ends the subscription. */
+async function followEvents(watch: MarathonWatch, url: string, onRead: () => void): Promise<void> {
+  const { network, clock } = watch.context;
+  const { signal } = watch;
+  const call = { agent: network.httpAgent, maxRedirects: 3 };
+  const fetchJson = async <T>(path: string, limitMs: number): Promise<T> => {
+    const { status, json } = await httpJson<T>(url + path, { ...call, signal, timeoutMs: limitMs + clock.patience() });
+    if (status !== 200 || !json) throw new Error(`${path} answered ${status}`);
+    return json;
+  };
+  const findLeader = async () => (await fetchJson<{ leader: string }>('/v2/leader', timeoutMs.leader)).leader;
+  const leader = await findLeader();
+  const stream = await httpStream(`${url}/v2/events?${eventTypes.map((type) => `event_type=${type}`).join('&')}`, {
+    ...call,
+    signal,
+    headers: { Accept: 'text/event-stream' },
+    timeoutMs: timeoutMs.leader + clock.patience(),
+  });
+  const refresh = coalesce(async () => {
+    const startedAt = clock.monotonic();
+    try {
+      const [{ apps }, pods] = await Promise.all([
+        fetchJson<{ apps: AppInfo[] }>('/v2/apps?embed=apps.tasks', timeoutMs.apps),
+        watch.settings.servesVips ? fetchJson<PodStatus[]>('/v2/pods/::status', timeoutMs.apps) : [],
+      ]);
+      if (stream.destroyed) return;
+      watch.onChange({ apps, pods });
+      onRead();
+      await sleep(Math.max(pauseMs, Math.min(clock.monotonic() - startedAt, 1_000)), signal);
+    } catch (error) {
+      stream.destroy(error as Error);
+    }
+  });
+  // A Marathon that doesn't answer may be frozen with its node, and would never close its stream.
+  const stopAsking = endWithLeader(stream, leader, () => findLeader().catch(() => undefined), clock);
+  try {
+    if (stream.statusCode !== 200) throw new Error(`/v2/events answered ${stream.statusCode}`);
+    void refresh();
+    for await (const _ of eventData(stream)) void refresh();
+  } finally {
+    stopAsking();
+    stream.destroy();
+  }
+}

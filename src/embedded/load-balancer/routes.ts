@@ -1,0 +1,140 @@
+import { createHash } from 'node:crypto';
+import type { PodDefinition } from '../../protocols/marathon/pods.ts';
+import type { AppDefinition } from '../../protocols/marathon/types.ts';
+import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
+import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
+import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
+import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
+import { readTasks, type TaskState, type Workloads } from './tasks.ts';
+
+export interface Instance {
+  host: string;
+  port: number;
+  /** `host:port` */
+  address: string;
+  /** The value of the sticky cookie that leads to it. */
+  cookie: string;
+}
+
+/** The instances that share the connections to a service or a VIP. */
+export interface Backend {
+  /** Stays the same when the routes change. */
+  key: string;
+  /** The app's id, or the VIP's name. */
+  name: string;
+  /** A VIP has none. */
+  service?: Service;
+  instances: readonly Instance[];
+  /** Whether any task runs, even an unhealthy one. */
+  hasTasks: boolean;
+}
+
+export type ServiceBackend = Backend & { service: Service };
+
+export interface Routes {
+  tasks: ReadonlyMap<string, TaskState>;
+  byKey: ReadonlyMap<string, Backend>;
+  /** By service ports and the ports of VIPs. */
+  byPort: ReadonlyMap<number, Backend>;
+  /** In the order in which their rules are tried. */
+  byHost: ReadonlyMap<string, readonly ServiceBackend[]>;
+  byAppId: ReadonlyMap<string, ServiceBackend>;
+  /** The addresses of instances whose open connections may go on. */
+  liveAddresses: ReadonlySet<string>;
+  /** The host ports of the tasks on this node. */
+  taskPorts: readonly number[];
+  /** Whether the user runs an own marathon-lb, which then needs the ports. */
+  isReplaced: boolean;
+  problems: readonly string[];
+}
+
+type RouteSettings = Pick<BalancerSettings, 'address' | 'reachesContainers' | 'servesVips'>;
+type TasksByOwner = ReadonlyMap<string, readonly TaskState[]>;
+
+/** @param before the routes until now, if there are any */
+export function buildRoutes(workloads: Workloads, settings: RouteSettings, before?: Routes): Routes {
+  const tasks = readTasks(workloads, before?.tasks ?? new Map(), settings.reachesContainers);
+  const byOwner = groupBy([...tasks.values()], ({ owner }) => [owner]);
+  const services = workloads.apps
+    .flatMap(listServices)
+    .sort((a, b) => Number(a.appId > b.appId) - Number(a.appId < b.appId) || a.port - b.port)
+    .map((service): ServiceBackend => {
+      const { appId, index } = service;
+      return { key: `${appId}:${index}`, name: appId, service, ...listInstances([{ owner: appId, index }], byOwner) };
+    });
+  const withPorts = services.filter(({ service }) => service.opensPort && service.port > 0);
+  const sharing = groupBy(withPorts, ({ service }) => [service.port]);
+  const vips = settings.servesVips ? buildVipBackends(workloads, byOwner, [...sharing.keys()]) : [];
+  const vipHosts = vips.flatMap(([port, backend]) => (port === balancerPorts.http ? [asVirtualHost(backend)] : []));
+  const vipPorts = vips.filter(([port]) => port !== balancerPorts.http);
+  const backends = [...services, ...vips.map(([, backend]) => backend)];
+  const heaviestFirst = [...services, ...vipHosts].sort((a, b) => b.service.weight - a.service.weight);
+  const reachable = [...tasks.values()].flatMap(({ phase, endpoints }) => (phase === 'unreachable' ? [] : endpoints));
+  const inUse = backends.flatMap(({ instances }) => instances);
+  return {
+    tasks,
+    byKey: new Map(backends.map((backend) => [backend.key, backend])),
+    byPort: new Map([...[...sharing].map(([port, [first]]): [number, Backend] => [port, first!]), ...vipPorts]),
+    byHost: groupBy(heaviestFirst, ({ service }) => service.virtualHosts),
+    // An app's lowest port comes last, and so stays in the map.
+    byAppId: new Map(
+      services.toReversed().flatMap((each) => (each.service.mode === 'http' ? [[each.name, each]] : [])),
+    ),
+    liveAddresses: new Set([...reachable, ...inUse].flatMap((at) => (at ? `${at.host}:${at.port}` : []))),
+    taskPorts: workloads.apps
+      .flatMap((app) => app.tasks ?? [])
+      .flatMap(({ host, ports = [] }) => (host === settings.address ? ports : [])),
+    isReplaced: workloads.apps.some(({ id, instances }) => id === '/marathon-lb' && instances > 0),
+    problems: [...sharing].flatMap(([port, [first, ...others]]) =>
+      others.map(({ name }) => `the load balancer doesn't serve ${name} on port ${port}, which ${first!.name} has too`),
+    ),
+  };
+}
+
+/** The VIPs that DNS alone can't serve, by their ports. */
+function buildVipBackends({ apps, pods }: Workloads, tasks: TasksByOwner, takenPorts: number[]): [number, Backend][] {
+  const definitions = [...apps, ...pods.map(({ spec }) => spec)] as (AppDefinition | PodDefinition)[];
+  return planVips(definitions.flatMap(listLabelledPorts), { hasBalancer: true, takenPorts })
+    .filter(({ route }) => route.via === 'balancer')
+    .map(({ host, port, backends }) => [
+      port,
+      { key: `${host}:${port}`, name: host, ...listInstances(backends, tasks) },
+    ]);
+}
+
+/** VIPs on port 80 share it with each other and with marathon-lb's virtual hosts, so they are told apart by `Host`. */
+function asVirtualHost(vip: Backend): ServiceBackend {
+  const labels = { HAPROXY_GROUP: 'vips', HAPROXY_0_VHOST: vip.name };
+  const [service] = listServices({ id: vip.name, labels, portDefinitions: [{ port: 0, protocol: 'tcp' }] });
+  return { ...vip, service: service! };
+}
+
+/** Tasks on unreachable agents may well be alive, so they are used if there are no others. */
+function listInstances(
+  ports: readonly { owner: string; index: number }[],
+  tasks: TasksByOwner,
+): Pick<Backend, 'instances' | 'hasTasks'> {
+  const all = ports.flatMap(({ owner, index }) =>
+    (tasks.get(owner) ?? []).flatMap(({ endpoints: { [index]: at }, phase, isHealthy }) =>
+      at && phase !== 'killing' ? [{ ...at, phase, isHealthy }] : [],
+    ),
+  );
+  const healthy = all.filter(({ isHealthy }) => isHealthy);
+  const running = healthy.filter(({ phase }) => phase === 'running');
+  const instances = (running.length > 0 ? running : healthy).map(({ host, port }) => {
+    const address = `${host}:${port}`;
+    return { host, port, address, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
+  });
+  return { instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
+}
+
+function groupBy<Key, Item>(items: readonly Item[], listKeys: (item: Item) => readonly Key[]): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items)
+    for (const key of listKeys(item)) {
+      const group = groups.get(key);
+      if (group) group.push(item);
+      else groups.set(key, [item]);
+    }
+  return groups;
+}

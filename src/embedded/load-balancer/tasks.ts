@@ -1,0 +1,88 @@
+import type { PodInstanceStatus, PodStatus } from '../../protocols/marathon/pods.ts';
+import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
+
+/** What Marathon runs. Pods are only read for their VIPs. */
+export interface Workloads {
+  apps: readonly AppInfo[];
+  pods: readonly PodStatus[];
+}
+
+/** A task of an app, or an instance of a pod, that has started and not ended. */
+export interface TaskState {
+  /** The id of its app or pod. */
+  owner: string;
+  phase: 'running' | 'unreachable' | 'killing';
+  isHealthy: boolean;
+  /** Where it listens, by the position of the port in its definition. */
+  endpoints: readonly ({ host: string; port: number } | undefined)[];
+}
+
+const phases: Readonly<Record<string, TaskState['phase']>> = {
+  TASK_RUNNING: 'running',
+  TASK_UNREACHABLE: 'unreachable',
+  TASK_LOST: 'unreachable',
+  TASK_KILLING: 'killing',
+};
+
+/**
+ * The tasks by their ids.
+ * @param known the last result. A new leader of Marathon has no results of health checks yet, and during an upgrade the
+ *   app's definition no longer tells the ports of the old tasks.
+ */
+export function readTasks(
+  { apps, pods }: Workloads,
+  known: ReadonlyMap<string, TaskState>,
+  reachesContainers: boolean,
+): Map<string, TaskState> {
+  const tasks = new Map<string, TaskState>();
+  for (const app of apps)
+    for (const task of app.tasks ?? []) {
+      const phase = phases[task.state];
+      if (!phase) continue;
+      const before = known.get(task.id);
+      const endpoints = before?.endpoints ?? listEndpoints(app, task, reachesContainers);
+      tasks.set(task.id, { owner: app.id, phase, isHealthy: isHealthy(app, task, before), endpoints });
+    }
+  for (const pod of pods)
+    for (const instance of pod.instances.filter(({ status }) => status === 'STABLE' || status === 'DEGRADED')) {
+      const endpoints = listPodEndpoints(pod, instance);
+      tasks.set(instance.id, { owner: pod.id, phase: 'running', isHealthy: instance.status === 'STABLE', endpoints });
+    }
+  return tasks;
+}
+
+function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: TaskState | undefined): boolean {
+  if (healthCheckResults.length > 0) return healthCheckResults.every(({ alive }) => alive);
+  return before?.isHealthy ?? !app.healthChecks?.length;
+}
+
+/**
+ * A container is called at its own address if possible. Its agent would accept the connection even when the container
+ * refuses it, and so keep the balancer from trying another instance.
+ */
+function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): TaskState['endpoints'] {
+  const { host, ports = [], version = '' } = task;
+  const mappings = app.container?.portMappings ?? [];
+  if (mappings.length === 0) return ports.map((port) => ({ host, port }));
+  const own = task.ipAddresses?.[0]?.ipAddress;
+  const isDirect = reachesContainers && version >= (app.versionInfo?.lastConfigChangeAt ?? '');
+  const hostPorts = [...ports];
+  return mappings.map(({ containerPort, hostPort }) => {
+    const port = hostPort === undefined ? undefined : hostPorts.shift();
+    if (port && !(own && isDirect)) return { host, port };
+    const ownPort = containerPort || port;
+    return own && ownPort ? { host: own, port: ownPort } : undefined;
+  });
+}
+
+function listPodEndpoints({ spec }: PodStatus, instance: PodInstanceStatus): TaskState['endpoints'] {
+  const allocated = instance.containers.flatMap(({ endpoints }) => endpoints);
+  const own = instance.networks[0]?.addresses[0];
+  return spec.containers
+    .flatMap(({ endpoints = [] }) => endpoints)
+    .map(({ name, containerPort }) => {
+      const port = allocated.find((each) => each.name === name)?.allocatedHostPort;
+      if (port && instance.agentHostname) return { host: instance.agentHostname, port };
+      return own && containerPort ? { host: own, port: containerPort } : undefined;
+    });
+}

@@ -1,0 +1,67 @@
+import type { IncomingMessage } from 'node:http';
+import type { OnReadOpts, Socket } from 'node:net';
+import { formatRequestHead, openTunnel, type ProxyReply, rejectUpgrade } from '../../support/http-proxy.ts';
+import { joinSockets, readInto } from '../../support/port-forward.ts';
+import { tryInstances } from './attempts.ts';
+import { type Balancer, connectToInstance } from './balancer.ts';
+import type { Target } from './frontends.ts';
+import { buildRequestHeaders, readStickyCookie } from './headers.ts';
+import type { Backend } from './routes.ts';
+
+/** Passes a connection's bytes unchanged to one instance and back. */
+export async function proxyConnection(balancer: Balancer, backend: Backend, client: Socket): Promise<void> {
+  const { silenceMs } = balancer.settings;
+  // DC/OS' VIPs have no such limit.
+  if (silenceMs && backend.service) client.setTimeout(silenceMs, () => client.destroy());
+  const reply = await connectClient(balancer, backend, client, {
+    read: (resume) => readInto(client, resume),
+    join: (upstream) => joinSockets(client, upstream),
+  });
+  if (reply) client.resetAndDestroy();
+}
+
+/** Passes a request for an upgrade, such as a WebSocket's, and then all bytes. @param head the first of these */
+export async function proxyUpgrade(
+  balancer: Balancer,
+  target: Target,
+  request: IncomingMessage,
+  head: Buffer,
+): Promise<void> {
+  const { socket: client, method = 'GET', rawHeaders } = request;
+  const first = formatRequestHead(method, target.path, buildRequestHeaders(rawHeaders, request, target));
+  const reply = await connectClient(balancer, target.backend, client, {
+    cookie: readStickyCookie(request, target),
+    join: (upstream) => openTunnel(client, upstream, Buffer.concat([first, head])),
+  });
+  if (reply) rejectUpgrade(client, reply);
+}
+
+interface Connecting {
+  cookie?: string | undefined;
+  read?(resume: () => void): OnReadOpts;
+  join(upstream: Socket): void;
+}
+
+function connectClient(
+  balancer: Balancer,
+  backend: Backend,
+  client: Socket,
+  { cookie, read, join }: Connecting,
+): Promise<ProxyReply | undefined> {
+  return tryInstances(balancer, backend, cookie, (instance) => {
+    return new Promise((resolve) => {
+      if (client.destroyed) return resolve(undefined);
+      const reading = read ? { onread: read(() => upstream.resume()) } : {};
+      const upstream: Socket = connectToInstance(balancer.context, instance, { allowHalfOpen: true, ...reading });
+      upstream.on('error', (error) => resolve({ error, kind: 'unsent' }));
+      upstream.once('connect', () => {
+        resolve(undefined);
+        if (client.destroyed) return void upstream.destroy();
+        const exchange = { address: instance.address, client, upstream };
+        balancer.exchanges.add(exchange);
+        upstream.once('close', () => balancer.exchanges.delete(exchange));
+        join(upstream);
+      });
+    });
+  });
+}

@@ -1,0 +1,35 @@
+/** The settings of one node's load balancer. */
+export interface BalancerSettings {
+  /** The node's address in the cluster. */
+  address: string;
+  /** Where it reports its `BalancerHealth`. */
+  statusPort: number;
+  /** Where it serves browsers, with and without TLS, by names below `domain`, which is `<cluster>.localhost`. */
+  browsers: { host: string; port: number; domain: string };
+  /** marathon-lb's own ports. Without them, the node opens no service ports either: another node has its address. */
+  ports?: { http: number; https: number; admin: number; appId: number };
+  /** Ports that it leaves to the cluster's servers or to apps. */
+  reservedPorts: readonly number[];
+  /** Base URLs, the nearest first. */
+  marathon: readonly string[];
+  /** The address from which the host machine's connections arrive. Without it, any connection may be from there. */
+  gateway?: string;
+  /** The names by which tasks on the host machine call service ports. A leading dot stands for all names below. */
+  clusterNames: readonly string[];
+  /** Whether the first address that a container reports can be reached from the nodes. */
+  reachesContainers: boolean;
+  servesVips: boolean;
+  /** How long an app or a TCP connection may be silent. Without it, there is no limit. */
+  silenceMs?: number;
+  /** Where it keeps its key and certificate. */
+  certificateFile: string;
+}
+
+/** The response to `GET /health`. */
+export interface BalancerHealth {
+  /** Why ports aren't served. */
+  problems: string[];
+}
+
+/** The variable with the settings, as JSON. */
+export const balancerVariable = 'DEVCLUSTER_LOAD_BALANCER';
