@@ -40,6 +40,8 @@ export async function surveyEngine(
     // The requests get no timeout of their own, since the client would report it as a broken connection.
     const engine = openEngine(env, 0);
     if (runtime === 'auto') await assertReachable(engine.endpoint);
+    // This loads the client, whose time on a busy machine isn't Docker's fault.
+    await engine.ask(async () => {});
     signal?.throwIfAborted();
     const interrupted = withResolvers<never>();
     const abort = () => interrupted.reject(signal?.reason);
