@@ -297,7 +297,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
 
   it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
     const definition = {
-      id: '/stateful',
+      id: '/data/stateful',
+      role: 'data',
       // It counts the starts that the volume has seen, by its absolute path and through the sandbox.
       cmd: 'echo start >>/state/log; echo "starts: $(grep -c . /state/log) $(grep -c . $MESOS_SANDBOX/data/log)"; exec sleep 3600',
       cpus: 0.1,
@@ -314,12 +315,12 @@ describe.skipIf(none)('a cluster of real programs', () => {
       upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
     };
     await writeFile(join(place.folder, 'stateful.json'), JSON.stringify(definition));
-    const logs = async () => (await place.run('logs', '/stateful')).stdout;
+    const logs = async () => (await place.run('logs', '/data/stateful')).stdout;
     await place.json('deploy', 'stateful.json');
     await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-    await place.json('restart-app', '/stateful');
+    await place.json('restart-app', '/data/stateful');
     await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    await place.json('remove', '/stateful');
+    await place.json('remove', '/data/stateful');
   });
 
   it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {
