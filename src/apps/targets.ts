@@ -16,6 +16,8 @@ export interface AppTarget {
   credentials?: Credentials;
   /** Path of a file with the certificates to trust, PEM or DER. */
   caFile?: string;
+  /** The URL of the forward proxy through which it is reached. */
+  proxy?: string;
 }
 
 /** All targets of the user, and the one that commands use when none is named. */
@@ -88,6 +90,15 @@ export function checkTargetUrl(text: string): string {
   url.hash = '';
   url.search = '';
   return url.href.replace(/\/(v2|ui)?\/*$/, '').replace(/\/+$/, '');
+}
+
+/** Like curl, this takes `host:port` for an `http` URL. @throws DevclusterError usage */
+export function checkProxyUrl(text: string): string {
+  const url = text.includes('://') ? text : `http://${text}`;
+  if (/^http:/i.test(url) && URL.canParse(url)) return url;
+  throw new DevclusterError('usage', 'BAD_URL', `--proxy takes an http URL, not '${url}'`, {
+    hint: 'For instance: --proxy http://proxy.example.com:3128. Such a proxy also reaches https targets.',
+  });
 }
 
 /** @throws DevclusterError notFound */

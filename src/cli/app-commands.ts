@@ -248,6 +248,7 @@ A name may be a path, as in Marathon's "secrets": {"pw": {"source": "/db/passwor
       { flags: '--user <name>', summary: 'user; the password is read from stdin or a prompt' },
       { flags: '--token', summary: 'use a token, read from stdin or a prompt' },
       { flags: '--ca <file>', summary: 'certificates to trust, PEM or DER' },
+      { flags: '--proxy <url>', summary: 'HTTP proxy to reach it through; http_proxy is ignored' },
     ],
     examples: [
       'devcluster target add shared https://marathon.example.com --user anna',

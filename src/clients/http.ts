@@ -11,6 +11,8 @@ export interface Endpoint {
   credentials?: Credentials | undefined;
   /** Certificates to trust instead of the system's, PEM. */
   ca?: string | undefined;
+  /** The URL of a forward proxy. */
+  proxy?: string | undefined;
   /** The hint if none answers, instead of the one for the user's own cluster. */
   hint?: string | undefined;
   /** Milliseconds for one answer. Default 10 000. */
@@ -81,6 +83,7 @@ export async function askAny(
         timeoutMs,
         maxRedirects: 3,
         ca: endpoint.ca,
+        proxy: endpoint.proxy,
         ...call,
         headers: { ...authorization(endpoint.credentials), ...call.headers },
       });

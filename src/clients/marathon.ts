@@ -29,6 +29,7 @@ import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http-client.ts';
 import { groupInParts } from './group-parts.ts';
 import { askAny, authorization, type Endpoint, noteAnswer, urlsInOrder } from './http.ts';
+import { assertFromMarathon } from './not-marathon.ts';
 
 /** An app or a pod. Definitions may omit everything but the id. */
 export type AppInput = { id: string } & Record<string, unknown>;
@@ -118,6 +119,7 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
       headers: { Accept: 'application/json', ...(json === undefined ? {} : { 'Content-Type': 'application/json' }) },
       body: JSON.stringify(json),
     });
+    assertFromMarathon(method, path, reply);
     const text = reply.body.toString('utf8');
     if (reply.status >= 400) throw marathonError(method, path, reply.status, text, json);
     return { headers: reply.headers, json: text ? JSON.parse(text) : undefined };
@@ -329,8 +331,10 @@ async function* readEvents(
         findLeader: findMarathonLeader,
         timeoutMs: 10_000,
         ca: endpoint.ca,
+        proxy: endpoint.proxy,
       });
-      if (stream.statusCode === 200) {
+      // A login page has the status 200, too.
+      if (stream.statusCode === 200 && !stream.headers['content-type']?.includes('html')) {
         noteAnswer(endpoint, url);
         break;
       }

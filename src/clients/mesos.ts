@@ -230,7 +230,7 @@ function mesosError(what: string, { status, body }: HttpReply): DevclusterError 
 /** The same threshold as Marathon's. */
 const heartbeatFailureThreshold = 5;
 
-function subscribe({ urls, credentials, ca }: Endpoint, options: FrameworkOptions): FrameworkLink {
+function subscribe({ urls, credentials, ca, proxy }: Endpoint, options: FrameworkOptions): FrameworkLink {
   const masters = urls.map((url) => new URL(url));
   const addresses = masters.map(({ protocol, hostname, port }) => [hostname, port || portOf(protocol)].join(':'));
   const network = createNetwork();
@@ -241,6 +241,7 @@ function subscribe({ urls, credentials, ca }: Endpoint, options: FrameworkOption
       protocol: masters.some(({ protocol }) => protocol === 'https:') ? 'https:' : 'http:',
       headers: authorization(credentials),
       ca,
+      proxy,
     },
     network,
     clock: systemClock,

@@ -15,6 +15,7 @@ import type { MarathonInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { readCertificates } from '../support/certificates.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
+import { hideUriCredentials } from '../support/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
 import type { LocalPatches } from './definitions/local-patches.ts';
 import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
@@ -84,10 +85,14 @@ export async function mesosAt(destination: Destination, hint: string): Promise<M
 
 /** How to reach a target. @throws DevclusterError for certificates that can't be read */
 export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<Endpoint> {
-  const { url, credentials, caFile } = target;
+  const { url, credentials, caFile, proxy } = target;
+  const aboutProxy = proxy
+    ? `It is reached through the proxy ${hideUriCredentials(proxy)}.`
+    : `http_proxy and https_proxy are ignored; \`devcluster target add NAME ${url} --proxy URL\` sets a proxy.`;
   return {
     urls: [url],
-    hint: `Is ${url} right, and can this machine reach it (VPN, proxy, certificate)? \`devcluster target list\` shows what is set.`,
+    hint: `Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${aboutProxy}`,
+    proxy,
     credentials,
     ca: caFile && (await certificatesIn(resolve(context.cwd, caFile))),
   };
@@ -110,7 +115,7 @@ export async function openTarget(
       return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
     },
     own: ownDeployments(join(statePaths(context.env).root, '.deployments'), true),
-    remote: !isThisMachine(url),
+    remote: !isThisMachine(url) || target.proxy !== undefined,
   };
 }
 

@@ -1,8 +1,15 @@
-import { type Agent, type ClientRequest, type IncomingMessage, request as startRequest } from 'node:http';
+import {
+  type Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  type RequestOptions,
+  request as startRequest,
+} from 'node:http';
 import { request as startTlsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import type { Credentials } from './credentials.ts';
 import { systemCode, valueOr } from './errors.ts';
+import { routeThroughProxy } from './forward-proxy.ts';
 import { closeIdleConnections, knownServer, knownServersAgent, noteUse } from './known-servers.ts';
 import { failure } from './network.ts';
 
@@ -35,9 +42,14 @@ export interface HttpCall {
   onInformation?: ((status: number) => void) | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
+  /** The URL of a forward proxy. Variables such as `http_proxy` are never read. */
+  proxy?: string | undefined;
 }
 
 export interface HttpReply {
+  requestedUrl: string;
+  /** The URL that has responded, after redirects. */
+  url: string;
   status: number;
   headers: IncomingMessage['headers'];
   body: Buffer;
@@ -64,7 +76,8 @@ export async function httpCall(url: string, call: HttpCall = {}): Promise<HttpRe
   try {
     const chunks: Buffer[] = [];
     for await (const chunk of response) chunks.push(chunk as Buffer);
-    return { status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks) };
+    const { statusCode: status = 0, headers } = response;
+    return { requestedUrl: url, url: finalUrl, status, headers, body: Buffer.concat(chunks) };
   } catch (error) {
     if (systemCode(error) === 'ETIMEDOUT') throw error;
     throw Object.assign(
@@ -116,7 +129,8 @@ async function open(url: string, call: HttpCall): Promise<{ response: IncomingMe
   let current = url;
   let { headers = {} } = call;
   for (let left = call.maxRedirects ?? 0; ; left--) {
-    const response = await exchange(current, { ...call, headers });
+    const route = call.proxy ? await routeThroughProxy(new URL(current), new URL(call.proxy), call) : {};
+    const response = await exchange(current, { ...call, headers }, route);
     const location = redirection(response, call.method);
     if (left <= 0 || location === undefined) return { response, url: current };
     // The body isn't needed, and may be endless.
@@ -154,7 +168,8 @@ export function redirection({ statusCode = 0, headers }: IncomingMessage, method
   return headers.location.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
-function exchange(url: string, call: HttpCall): Promise<IncomingMessage> {
+/** @param route options that lead the request through a proxy */
+function exchange(url: string, call: HttpCall, route: RequestOptions): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const target = new URL(url);
     const body = call.body === undefined ? undefined : Buffer.from(call.body as Buffer);
@@ -162,13 +177,15 @@ function exchange(url: string, call: HttpCall): Promise<IncomingMessage> {
     if (known?.key() === 'closed') throw failure('ECONNREFUSED', target.host);
     const agent = [call.agent, knownServersAgent].find((each) => each && protocolOf(each) === target.protocol);
     const options = {
+      agent,
+      ...route,
       method: call.method ?? 'GET',
       headers: {
+        ...route.headers,
         ...(known?.credentials ? { Authorization: basicAuthorization(known.credentials) } : {}),
         ...call.headers,
         ...(body ? { 'Content-Length': String(body.length) } : {}),
       },
-      agent,
       socketPath: call.socketPath,
       signal: call.signal,
       ...(call.verifyTls === false ? { rejectUnauthorized: false } : {}),

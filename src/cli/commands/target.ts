@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { secretIn } from '../../apps/secrets/configured.ts';
 import {
   type AppTarget,
+  checkProxyUrl,
   checkTargetName,
   checkTargetUrl,
   findTarget,
@@ -13,6 +14,7 @@ import {
 import { createMarathonClient } from '../../clients/marathon.ts';
 import { readCertificates } from '../../support/certificates.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
+import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import type { Context } from '../commands.ts';
 import { readHidden } from '../terminal/ask.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -36,9 +38,10 @@ async function add(context: Context<'target'>): Promise<void> {
   const url = checkTargetUrl(context.arguments.url ?? '');
   const file = targetsFile(context.env);
   const targets = await readTargets(file);
-  const caFile = context.options.ca;
+  const { ca: caFile, proxy } = context.options;
   const target: AppTarget = {
     url,
+    ...(proxy === undefined ? {} : { proxy: checkProxyUrl(proxy) }),
     ...(await credentials(context, name)),
     ...(caFile === undefined ? {} : { caFile: resolve(context.cwd, caFile) }),
   };
@@ -78,10 +81,10 @@ async function credentials(context: Context<'target'>, name: string): Promise<Pi
 }
 
 /** Checks whether it answers like a Marathon. This isn't required: a target may be added before it can be reached. */
-async function tryOut({ url, credentials, caFile }: AppTarget): Promise<string | undefined> {
+async function tryOut({ url, credentials, caFile, proxy }: AppTarget): Promise<string | undefined> {
   try {
     const ca = caFile === undefined ? undefined : await readCertificates(caFile);
-    await createMarathonClient({ urls: [url], timeoutMs: 3000, credentials, ca }).info();
+    await createMarathonClient({ urls: [url], timeoutMs: 3000, credentials, ca, proxy }).info();
     return undefined;
   } catch (error) {
     return messageOf(error);
@@ -117,17 +120,23 @@ async function remove(context: Context<'target'>): Promise<void> {
 /** Never shows a password or a token. */
 async function list(context: Context<'target'>): Promise<void> {
   const { current = ownCluster, targets } = await readTargets(targetsFile(context.env));
-  const document = Object.entries(targets).map(([name, { url, credentials, caFile }]) => ({
+  const document = Object.entries(targets).map(([name, { url, credentials, caFile, proxy }]) => ({
     name,
     url,
     current: name === current,
     auth: !credentials ? 'none' : 'token' in credentials ? 'token' : `user ${credentials.user}`,
     ...(caFile === undefined ? {} : { caFile }),
+    ...(proxy === undefined ? {} : { proxy: hideUriCredentials(proxy) }),
   }));
   const { bold } = context.output.style;
   const rows = [
     [current === ownCluster ? '*' : '', ownCluster, 'your own cluster', ''],
-    ...document.map((each) => [each.current ? '*' : '', each.name, each.url, each.auth]),
+    ...document.map((each) => [
+      each.current ? '*' : '',
+      each.name,
+      each.url + (each.proxy ? ` via ${each.proxy}` : ''),
+      each.auth,
+    ]),
   ];
   context.output.result(document, formatTable([['', 'TARGET', 'URL', 'AUTH'].map(bold), ...rows]));
 }

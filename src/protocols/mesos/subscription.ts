@@ -15,6 +15,8 @@ export interface Transport {
   headers: Readonly<Record<string, string>>;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
+  /** The URL of a forward proxy. */
+  proxy?: string | undefined;
 }
 
 export const plainHttp: Transport = { protocol: 'http:', headers: {} };
@@ -172,7 +174,7 @@ async function connect<M>(state: State<M>): Promise<void> {
 
 async function subscribe<M>(options: SubscriptionOptions<M>, leader: MasterAddress, signal: AbortSignal) {
   const { masters, path, request, network, transport = plainHttp } = options;
-  const { protocol, headers, ca } = transport;
+  const { protocol, headers, ca, proxy } = transport;
   const body = JSON.stringify(request());
   let master = leader;
   for (let redirects = 0; ; redirects++) {
@@ -184,7 +186,8 @@ async function subscribe<M>(options: SubscriptionOptions<M>, leader: MasterAddre
       agent: network.httpAgent,
       timeoutMs: answerMs,
       signal,
-      ...(ca === undefined ? {} : { ca }),
+      ca,
+      proxy,
     });
     if (response.statusCode === 200) return { response, master };
     response.destroy();

@@ -174,7 +174,8 @@ async function post(
     body: JSON.stringify({ framework_id: frameworkId, ...call }),
     timeoutMs: callTimeoutMs,
     agent: network.httpAgent,
-    ...(transport.ca === undefined ? {} : { ca: transport.ca }),
+    ca: transport.ca,
+    proxy: transport.proxy,
   };
   try {
     const { status, body } = await httpCall(url, request).catch((error: unknown) => {
