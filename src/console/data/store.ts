@@ -1,4 +1,5 @@
 import { batch, computed, signal } from '@preact/signals';
+import { lastCheckFailure } from '../../apps/tasks/files.ts';
 import { causeByNode, type FindPlace } from '../../apps/troubles/lost-nodes.ts';
 import { type EndOf, pastEnds, taskBefore } from '../../apps/troubles/past-ends.ts';
 import { roomOf } from '../../apps/troubles/room.ts';
@@ -15,7 +16,7 @@ import { type Workload, workloadOfApp, workloadOfPod } from '../model/workloads.
 import { agentNames, agents, readAgents } from './agents.ts';
 import { readApps, readDeployments, readInfo, readPods, readQueue, readSomeApps } from './marathon.ts';
 import { getJson } from './requests.ts';
-import { lastLinesOfEnded, sandboxOf } from './sandbox.ts';
+import { fileReader, lastLinesOfEnded, sandboxOf } from './sandbox.ts';
 
 type Queue = readonly (QueueItem | QueuePodItem)[];
 /** `foundAt`: when, in ms since 1970. */
@@ -223,14 +224,20 @@ interface Answers {
 async function findAll(answers: Answers): Promise<Map<string, FoundTrouble>> {
   const foundAt = Date.now();
   const [appList, podList] = [[...answers.apps.values()], [...answers.pods.values()]];
-  const lines = async (taskId: string) => {
+  const findSandbox = (taskId: string) => {
     const place = placeOfTask(taskId, appList, podList);
     const framework = frameworkId.peek();
-    if (!place || !framework) return [];
-    return lastLinesOfEnded(taskId, sandboxOf(place.agentId, framework, place.executorId, place.folder));
+    return place && framework ? sandboxOf(place.agentId, framework, place.executorId, place.folder) : undefined;
   };
   const evidence = {
-    lines,
+    async lines(taskId: string) {
+      const sandbox = findSandbox(taskId);
+      return sandbox ? lastLinesOfEnded(taskId, sandbox) : [];
+    },
+    async checkFailure(taskId: string) {
+      const sandbox = findSandbox(taskId);
+      return sandbox && lastCheckFailure(fileReader(sandbox, AbortSignal.timeout(1000))).catch(() => undefined);
+    },
     nodes: async () => roomOf(agents.peek() ?? (await readAgents())),
     ends: () => readEnds(appList.flatMap(({ tasks = [] }) => tasks.map(({ id }) => id)).join()).catch(knownEnds),
     absent: async () => absentAgents(cluster.peek()),
