@@ -76,6 +76,8 @@ export interface ConsoleSettings {
   authorization?: string;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string;
+  /** The URL of the forward proxy through which a target is reached. */
+  proxy?: string | undefined;
 }
 
 /** The variable with a console's settings, as JSON. */

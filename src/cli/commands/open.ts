@@ -111,7 +111,7 @@ async function serveTarget(context: Context<'open'>, target: AppTarget & { name:
     throw new DevclusterError('usage', 'USAGE', 'For a target, only the console can be opened', {
       hint: 'Leave out the page.',
     });
-  const { urls, credentials, ca } = await targetEndpoint(context, target);
+  const { urls, credentials, ca, proxy } = await targetEndpoint(context, target);
   const { Authorization } = authorization(credentials);
   const { url, ended } = await startStandaloneConsole(target.name, (url) => ({
     cluster: {
@@ -125,6 +125,7 @@ async function serveTarget(context: Context<'open'>, target: AppTarget & { name:
     mesos: [],
     ...(Authorization === undefined ? {} : { authorization: Authorization }),
     ...(ca === undefined ? {} : { ca }),
+    proxy,
   }));
   context.progress.note(`showing ${target.url} until Ctrl-C`);
   // The address is still useful if there is no browser here.

@@ -40,7 +40,7 @@ const redirectMs = 2_000;
 const couldNotConnect = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
 
 export function createServices(settings: ConsoleSettings, network: Network): Services {
-  const { authorization, ca } = settings;
+  const { authorization, ca, proxy } = settings;
   /** The master that answered last is asked first. */
   let [master] = settings.mesos;
   /** The last known addresses of agents. */
@@ -53,7 +53,8 @@ export function createServices(settings: ConsoleSettings, network: Network): Ser
       agent: network.httpAgent,
       timeoutMs,
       maxRedirects,
-      ...(ca === undefined ? {} : { ca }),
+      ca,
+      proxy,
     });
 
   /** A request that may have been processed isn't repeated, unless it only reads. */
