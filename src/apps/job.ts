@@ -111,8 +111,9 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
 async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<unknown>, options: JobOptions) {
   let sandbox: Sandbox | undefined;
   try {
-    // Masters and agents list a task a moment after it has started.
-    sandbox = await retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
+    // Masters and agents list a task a moment after it has started, and a new master only when its agent is back.
+    const find = () => retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
+    sandbox = await find().catch(() => ended.then(find));
     await copyTaskOutput(mesos, sandbox, ended, options.onOutput);
     return undefined;
   } catch (cause) {
