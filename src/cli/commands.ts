@@ -93,6 +93,8 @@ const table = [
       { flags: '--keep-data', summary: "keep the services' data" },
       waitOption,
     ],
+    details: `In a terminal's foreground, it names the persistent volumes and the trash that it deletes, and waits 5 seconds for
+Ctrl-C. It doesn't wait with --yes, --json or --quiet.`,
   },
   {
     name: 'stop',
