@@ -2,6 +2,7 @@ import type { Definitions } from '../../apps/definitions/definition.ts';
 import { deployCompletely } from '../../apps/deployments/completion.ts';
 import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
+import { orderByDependencies } from '../../apps/deployments/deployment-order.ts';
 import { removedBy } from '../../apps/deployments/plan-changes.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { changeUnansweredWithin } from '../../clients/timeout.ts';
@@ -167,7 +168,7 @@ async function submitAndWait(
 }
 
 /**
- * Deploys definitions, one deployment after the other.
+ * Deploys definitions, one deployment after the other, in the order of their dependencies.
  * @param options `verb` precedes the apps' names in the titles of the steps
  */
 export async function deployDefinitions(
@@ -177,7 +178,7 @@ export async function deployDefinitions(
   { verb = '', ...options }: DeployOptions & { verb?: string },
 ): Promise<Deployed[]> {
   const deployed: Deployed[] = [];
-  const changes = definitions.flatMap((each) => changesOf(destination.marathon, each));
+  const changes = orderByDependencies(definitions).flatMap((each) => changesOf(destination.marathon, each));
   await noteEarlierData(context, destination, definitions);
   for (const [i, { apps, change, group }] of changes.entries())
     try {
