@@ -45,8 +45,13 @@ export async function startForwarder(
     const status: ForwarderStatus = { services: of(({ services }) => services), tasks: of(({ tasks }) => tasks) };
     report(status);
   };
+  const isServed = (key: string): boolean => [...nodes.values()].some(({ tasks }) => tasks.holds(key));
+  const createPorts = () => ({
+    services: createNodePorts(options, tell),
+    tasks: createNodePorts(options, tell, isServed),
+  });
   const nodes: ReadonlyMap<string, Node> = new Map(
-    spec.nodes.map((node) => [node.name, createNode(node, spec, () => createNodePorts(options, tell))]),
+    spec.nodes.map((node) => [node.name, createNode(node, spec, createPorts())]),
   );
   const answer = async (question: ForwarderQuestion, host: Socket): Promise<ForwarderAnswer> => {
     const { id, node } = question;
@@ -95,10 +100,12 @@ interface Node {
   left(host: Socket): void;
 }
 
-function createNode(spec: ForwardedNode, cluster: ForwarderSpec, createPorts: () => NodePorts): Node {
+function createNode(
+  spec: ForwardedNode,
+  cluster: ForwarderSpec,
+  { services, tasks }: Pick<Node, 'services' | 'tasks'>,
+): Node {
   const { address } = spec;
-  const services = createPorts();
-  const tasks = createPorts();
   let present: Socket | undefined;
   const openServices = () =>
     services.set(spec.services.map(({ protocol, at, port }) => ({ protocol, at, to: () => ({ address, port }) })));

@@ -8,6 +8,8 @@ export interface NodePorts {
   set(wanted: readonly PortForward[]): Promise<string[]>;
   /** Why some of the wanted ports can't be opened at the moment. */
   problems(): string[];
+  /** Whether this node has opened the port with this key, or is about to. */
+  holds(key: string): boolean;
 }
 
 interface OpenPort {
@@ -20,12 +22,21 @@ interface OpenPort {
 /** How often to retry: the program that has the port may need it only for a moment. */
 const againMs = 1_000;
 
-/** @param onChange called with the reason when a port can't be opened, and with undefined once it is open */
-export function createNodePorts(options: ForwardOptions, onChange: (problem: string | undefined) => void): NodePorts {
+/**
+ * @param onChange called with the reason when a port can't be opened, and with undefined once it is open
+ * @param isServed whether some node holds the port. Several nodes may want a fixed port, and the others then just wait.
+ */
+export function createNodePorts(
+  options: ForwardOptions,
+  onChange: (problem: string | undefined) => void,
+  isServed: (key: string) => boolean = () => false,
+): NodePorts {
   const open = new Map<string, OpenPort>();
-  const problems = () => [...open.values()].flatMap(({ problem }) => problem ?? []);
+  const problems = () =>
+    [...open].flatMap(([key, { problem }]) => (problem === undefined || isServed(key) ? [] : problem));
   return {
     problems,
+    holds: (key) => open.has(key) && open.get(key)?.problem === undefined,
     async set(wanted) {
       const keyed = new Map(
         wanted.map((forward) => [`${forward.protocol} ${forward.at.address}:${forward.at.port}`, forward]),

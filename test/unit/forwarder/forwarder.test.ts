@@ -12,6 +12,7 @@ import { silentLogger } from '../../../src/support/logger.ts';
 
 /** The node is at 127.0.0.2, and the laptop's ends of its ports at 127.0.0.1. */
 const [laptop, nodeAddress] = ['127.0.0.1', '127.0.0.2'];
+const secondAddress = '127.0.0.3';
 let folder: string;
 let service: number;
 let task: number;
@@ -46,7 +47,10 @@ const socketPath = () => join(folder, 'forwarder.sock');
 
 async function start(): Promise<void> {
   const services = [{ protocol: 'tcp' as const, at: { address: laptop, port: service }, port: service }];
-  const nodes = [{ name: 'node-1', address: nodeAddress, services, tasksAt: laptop, lasting: false }];
+  const nodes = [
+    { name: 'node-1', address: nodeAddress, services, tasksAt: laptop, lasting: false },
+    { name: 'node-2', address: secondAddress, services: [], tasksAt: laptop, lasting: false },
+  ];
   const perl = 'perl';
   const owner = process.getuid?.() ?? 0;
   const spec = {
@@ -58,13 +62,14 @@ async function start(): Promise<void> {
   };
   forwarder = await startForwarder(spec, systemClock, silentLogger, (status) => {
     problems = status.tasks;
+    reports++;
   });
 }
 
-function link(): ForwarderLink {
+function link(node = 'node-1'): ForwarderLink {
   const made = connectForwarder({
     socketPath: socketPath(),
-    node: 'node-1',
+    node,
     clock: systemClock,
     log: silentLogger,
   });
@@ -75,6 +80,7 @@ function link(): ForwarderLink {
 /** What is answered at a port of the laptop, or the code of the error. */
 const ask = (port: number) => text(connect(port, laptop)).catch(({ code }) => code as string);
 let problems: readonly string[];
+let reports = 0;
 
 test('a port of a service is open from the start, one of a task as long as the task has it', async () => {
   expect([await ask(service), await ask(task)]).toEqual([nodeAddress, 'ECONNREFUSED']);
@@ -113,6 +119,18 @@ test('a port that another program has is reported, and opened once that program 
   rival.server.close();
   await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(nodeAddress);
   expect(problems).toEqual([]);
+});
+
+test('a fixed port that two nodes have is no problem, and leads to the second once the first gives it up', async () => {
+  await expect.poll(() => ask(task)).toBe('ECONNREFUSED');
+  await listen(secondAddress, task);
+  const [first, second] = [link(), link('node-2')];
+  await expect.poll(() => first.openTaskPorts([task]).then(() => ask(task))).toBe(nodeAddress);
+  const reportsBefore = reports;
+  await expect.poll(() => second.openTaskPorts([task]).then(() => reports)).toBeGreaterThan(reportsBefore);
+  expect(problems).toEqual([]);
+  await first.openTaskPorts([]);
+  await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(secondAddress);
 });
 
 test('a node learns which user a connection from the laptop belongs to', async () => {
