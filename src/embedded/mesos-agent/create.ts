@@ -136,7 +136,6 @@ async function loadDocker({ context, flags, scope, journal }: Base, tools: TaskT
     ...context,
     tools,
     flags: flags.docker,
-    logBytes: flags.budgets.output * megabyte,
     placement: readSettings(context.env),
     ip: flags.ip,
     agentId: () => agentIdOf({ journal }),

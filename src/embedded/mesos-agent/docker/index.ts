@@ -40,8 +40,6 @@ export interface DockerContainerizer {
 export interface DockerContainerizerOptions {
   tools: TaskTools;
   flags: DockerFlags;
-  /** The budget for the engine's copy of a container's output. */
-  logBytes: number;
   placement: Placement;
   /** The agent's own address. */
   ip: string;
@@ -98,7 +96,6 @@ export function createDockerContainerizer(options: DockerContainerizerOptions): 
     ip: options.ip,
     agentId: options.agentId,
     flags,
-    logBytes: options.logBytes,
     ownLabels,
     nameOf,
     fetchImage: images.fetch,

@@ -123,7 +123,7 @@ async function follow(task: DockerTask, container: RunningContainer): Promise<St
   });
   const look = coalesce(() => lookAt(task, container, () => void look()));
   const logs = { sandbox: spec.directory, start: sizes, terminal: info?.Config.Tty ?? false, log: docker.log };
-  const output = followLogs(docker.engine, id, { ...logs, budget: docker.logBytes });
+  const output = followLogs(docker.engine, id, { ...logs, budget: spec.outputBytes });
   container.output = output;
   whenAborted(signal, output.stop);
   if (info?.State.Running && at.forwards.length > 0 && docker.placement.nodeContainer !== undefined)

@@ -27,8 +27,6 @@ export interface DockerTools {
   /** Known once the agent has registered. */
   agentId: () => string;
   flags: DockerFlags;
-  /** The budget for the engine's copy of a container's output. */
-  logBytes: number;
   /** Labels that identify all of this agent's containers. */
   ownLabels: Readonly<Record<string, string>>;
   nameOf(containerId: string): string;
