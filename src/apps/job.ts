@@ -113,7 +113,7 @@ async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<
   try {
     // Masters and agents list a task a moment after it has started, and a new master only when its agent is back.
     const find = () => retry(() => mesos.sandbox(taskId), { timeoutMs: 2000, maxDelayMs: 100 });
-    sandbox = await find().catch(() => ended.then(find));
+    sandbox = await find().catch((): Promise<Sandbox> => ended.then(find));
     await copyTaskOutput(mesos, sandbox, ended, options.onOutput);
     return undefined;
   } catch (cause) {
