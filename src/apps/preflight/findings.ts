@@ -1,5 +1,5 @@
 /** Creates findings, and puts them into words. */
-import { stringify } from 'yaml';
+import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import type { Finding, Fix, PatchEdits, Workload } from './types.ts';
 
 type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };
@@ -26,10 +26,15 @@ export function describeFix(fix: Fix | undefined, app: string): string {
   return `Add \`${key}: ${formatInline(value)}\` to devcluster.yml, and run \`devcluster up\`.`;
 }
 
-/** Formats a value as YAML on one line. */
+/** Formats a value as YAML on one line. The YAML library would take most of the check's time for this. */
 export function formatInline(value: unknown): string {
-  const options = { collectionStyle: 'flow', lineWidth: 0, flowCollectionPadding: false, blockQuote: false } as const;
-  return stringify(value, options).trim();
+  if (Array.isArray(value)) return `[${value.map(formatInline).join(', ')}]`;
+  if (isObject(value)) {
+    const members = Object.entries(value).filter(([, member]) => member !== undefined);
+    return `{${members.map(([key, member]) => `${formatInline(key)}: ${formatInline(member)}`).join(', ')}}`;
+  }
+  const isPlain = typeof value === 'string' && /^(?!(true|false|null)$)[a-z/][\w./-]*$/i.test(value);
+  return isPlain ? value : JSON.stringify(value);
 }
 
 /** One paragraph for each remedy, with a line for each finding that it solves. */
