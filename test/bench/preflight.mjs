@@ -44,7 +44,9 @@ function measure(work) {
 }
 
 for (const count of [500, 1000, 2000]) {
-  const definitions = [{ source: 'apps.json', apps: Array.from({ length: count }, (_, i) => createApp(i)), groups: [] }];
+  const definitions = [
+    { source: 'apps.json', apps: Array.from({ length: count }, (_, i) => createApp(i)), groups: [] },
+  ];
   const validation = measure(() => sources.readWorkloads(definitions));
   const check = measure(() => {
     const { workloads } = sources.readWorkloads(definitions);
