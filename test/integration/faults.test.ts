@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -177,7 +178,7 @@ describe('stop and start', () => {
     type SlowApp = { id: string; tasks: { host: string; node: string; ports: number[] }[] };
 
     beforeAll(async () => {
-      const cmd = `cd ${place.folder} && test ! -e broken || exit 127; sleep 1; exec '${process.execPath}' -e "${serve}"`;
+      const cmd = `cd ${place.folder} && test ! -e broken || exit 127; until [ ! -e held ]; do sleep 0.1; done; exec '${process.execPath}' -e "${serve}"`;
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
       const app = { id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] };
       await writeFile(join(place.folder, 'slow.json'), JSON.stringify(app));
@@ -188,9 +189,15 @@ describe('stop and start', () => {
       'the app answers as soon as $commands has ended',
       async ({ commands }) => {
         const { node } = (await slow()).tasks[0]!;
+        // The app only listens once a command says that it waits for it.
+        const held = join(place.folder, 'held');
+        await writeFile(held, '');
         for (const command of commands) {
-          const { code, stderr } = await place.run(...command.replace('NODE', node).split(' '));
-          expect({ code, stderr }).toEqual({ code: 0, stderr: expect.not.stringContaining('is not back') });
+          const { child, ended } = place.start([...command.replace('NODE', node).split(' '), '--verbose']);
+          child.stderr?.on('data', (text) => {
+            if (/Waiting for the apps: .*\/slow/.test(String(text))) rmSync(held, { force: true });
+          });
+          expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining('/slow is not back') });
         }
         const { host, ports } = (await slow()).tasks[0]!;
         expect(await (await fetch(`http://${host}:${ports[0]}/`)).text()).toBe('hi');
