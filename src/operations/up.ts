@@ -43,7 +43,7 @@ export async function bringUp(
     const how = { ...configuredTimeout(config), notesInstances, onChecked };
     const own =
       projects && project ? await projects.deployProject(context, destination, project, how) : await onChecked();
-    const seconds = result.seconds + (await waitForEarlierApps(context, result));
+    const seconds = result.seconds + (await waitForEarlierApps(context, result, options.loaded));
     context.signal.throwIfAborted();
     return { ...result, seconds, deployed: [...deployed, ...(own ?? [])] };
   } catch (error) {
@@ -54,10 +54,14 @@ export async function bringUp(
 }
 
 /** Waits for the apps that a repaired or changed cluster had before. @returns the seconds that it has waited */
-async function waitForEarlierApps(context: OperationContext, result: UpResult): Promise<number> {
+async function waitForEarlierApps(
+  context: OperationContext,
+  result: UpResult,
+  { givenTimeout }: LoadedConfig,
+): Promise<number> {
   if (result.existing === 'nothing' || result.outcome === 'unchanged') return 0;
   const { waitForApps } = await import('./wait-for-apps.ts');
-  return waitForApps(context, result);
+  return waitForApps(context, result, givenTimeout);
 }
 
 export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {

@@ -37,14 +37,14 @@ const stuckMs = 2000;
 /**
  * Waits until the apps and pods of a cluster run again after nodes were started, and warns about those that don't.
  * @param cluster with the seconds that its start has taken of the timeout
- * @param timeoutSeconds by default the configured one
+ * @param timeoutSeconds by default the configured one, which is longer on a busy machine
  * @returns the seconds that it has waited
  * @throws the signal's reason
  */
 export async function waitForApps(
   context: OperationContext,
   cluster: OpenCluster & { seconds: number },
-  timeoutSeconds = timeLimit(cluster.record.config, cluster.record.plan),
+  timeoutSeconds = timeLimit(cluster.record.config, cluster.record.plan) * contention(),
 ): Promise<number> {
   if (cluster.record.plan.endpoints.marathon.length === 0) return 0;
   const startedAt = performance.now();
