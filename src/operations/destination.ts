@@ -1,4 +1,5 @@
 import { join, resolve } from 'node:path';
+import type { LocalPatches } from '../apps/definitions/patches.ts';
 import type { SecretSources } from '../apps/secrets/configured.ts';
 import { type AppTarget, isThisMachine } from '../apps/targets.ts';
 import { evidenceOf } from '../apps/troubles/ask.ts';
@@ -17,7 +18,6 @@ import { readCertificates } from '../support/certificates.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { hideUriCredentials } from '../support/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
-import type { LocalPatches } from './definitions/local-patches.ts';
 import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
 
 /** Where a command's apps are: in the user's own cluster, or in any Marathon. */

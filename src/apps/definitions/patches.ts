@@ -1,4 +1,4 @@
-import type { Patch } from '../../config/types.ts';
+import type { ClusterConfig, Patch } from '../../config/types.ts';
 import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { canonical, rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
@@ -11,6 +11,14 @@ type Definition = Readonly<Record<string, unknown>>;
 
 /** The patches that matched a definition, each with those of its paths that matched a field. */
 export type PatchUsage = Map<Patch, Set<string>>;
+
+/** The patches of a configuration, and where its apps are defined. */
+export interface LocalPatches extends Pick<ClusterConfig, 'patches' | 'apps'> {
+  /** The configuration file; the library has none. */
+  file?: string | undefined;
+  /** What has already matched in definitions that aren't files. */
+  usage?: PatchUsage;
+}
 
 export interface PatchOptions {
   /** Collects what matched. */

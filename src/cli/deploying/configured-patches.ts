@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
+import type { LocalPatches } from '../../apps/definitions/patches.ts';
 import type { ClusterRecord } from '../../cluster/record.ts';
 import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
-import type { LocalPatches } from '../../operations/definitions/local-patches.ts';
 import { isOpenPipe } from '../../support/text-file.ts';
 
 /**

@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { type Definitions, definedAgain, refuseImages, toDefinitions } from '../../apps/definitions/definition.ts';
 import { readDefinitionFiles } from '../../apps/definitions/files.ts';
 import { invisibleCharacters } from '../../apps/definitions/invisible-characters.ts';
+import type { LocalPatches } from '../../apps/definitions/patches.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../../apps/definitions/render.ts';
 import { refusePartsOfGroups } from '../../apps/definitions/together.ts';
 import { unknownFields } from '../../apps/definitions/unknown-fields.ts';
@@ -10,7 +11,7 @@ import { buildImage, contentOfImage, findDockerfile, imageName } from '../../app
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
-import { type LocalPatches, patchFiles } from './local-patches.ts';
+import { patchFiles } from './local-patches.ts';
 
 /** What happens for `{{image}}`. */
 export interface ImageOptions {

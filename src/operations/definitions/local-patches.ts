@@ -3,23 +3,14 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { type DefinitionFile, projectNames, readDefinitionFiles } from '../../apps/definitions/files.ts';
 import {
   describeUnusedPatches,
+  type LocalPatches,
   type PatchOptions,
-  type PatchUsage,
   patchDocument,
 } from '../../apps/definitions/patches.ts';
 import { escapeGo, type Json, renderStrings } from '../../apps/definitions/template.ts';
-import type { ClusterConfig } from '../../config/types.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
-
-/** The patches of a configuration, and where its apps are defined. */
-export interface LocalPatches extends Pick<ClusterConfig, 'patches' | 'apps'> {
-  /** The configuration file; the library has none. */
-  file?: string | undefined;
-  /** What has already matched in definitions that aren't files. */
-  usage?: PatchUsage;
-}
 
 /** Applies the patches to files, and warns of those that match nothing in the whole project. */
 export async function patchFiles(
