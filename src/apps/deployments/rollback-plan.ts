@@ -7,7 +7,7 @@ import { differInSourceOnly, type StoredVersion } from './restore-plan.ts';
 export type Snapshot = ReadonlyMap<string, StoredVersion>;
 
 /** What undoes a deployment that Marathon has finished, and so can't cancel. */
-export interface RollbackPlan {
+interface RollbackPlan {
   /** The ids of the apps and pods that the deployment added. */
   added: string[];
   /** The earlier definitions of what it changed or removed. */
