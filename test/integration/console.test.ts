@@ -10,12 +10,14 @@ import { httpCall, httpJson, httpStream } from '../../src/support/http-client.ts
 import { sleep } from '../../src/support/retry.ts';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
+import { call, callJson } from './in-process.ts';
 
 let place: Workplace;
 let url: string;
 
 beforeAll(async () => {
   place = await createWorkplace();
+  await writeFile(join(place.folder, 'devcluster.yml'), 'loadBalancer: true\n');
   const result = await place.run('up', '--no-samples');
   expect(result.code, result.stderr).toBe(0);
   ({ url } = await place.query<{ url: string }>('open'));
@@ -69,6 +71,32 @@ it('an app has its own host name for browsers, with its page', async () => {
   const port = host.split(':')[1];
   const { body } = await httpCall(`http://127.0.0.1:${port}/`, { headers: { Host: host } });
   expect(body.toString()).toBe(host);
+});
+
+it("apps and open show a virtual host's URL at a load balancer that runs", async () => {
+  const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
+  const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' };
+  const app = { id: '/public', cmd: `exec node -e "${program}"`, cpus: 0.1, mem: 32, labels };
+  await writeFile(join(place.folder, 'public.json'), JSON.stringify(app));
+  await callJson(place, 'deploy', 'public.json');
+  const expectWorkingUrl = async () => {
+    const opened = await place.query<{ named: string; balancerUrl: string }>('open', '/public');
+    const { host, hostname, port } = new URL(opened.balancerUrl);
+    expect(hostname).toBe(`shop.example.com.${place.cluster}.localhost`);
+    expect(new URL(opened.named).hostname).toBe(`public.${place.cluster}.localhost`);
+    const fetchPage = () => httpCall(`http://127.0.0.1:${port}/`, { headers: { Host: host } });
+    await expect.poll(async () => (await fetchPage()).body.toString()).toBe('shop.example.com');
+    return opened.balancerUrl;
+  };
+  const balancerUrl = await expectWorkingUrl();
+  expect(await place.query('apps')).toContainEqual(expect.objectContaining({ id: '/public', balancerUrl }));
+  expect((await call(place, 'apps')).stdout).toContain(balancerUrl);
+  await callJson(place, 'stop', 'node-1/load-balancer');
+  try {
+    await expectWorkingUrl();
+  } finally {
+    await callJson(place, 'start', 'node-1/load-balancer');
+  }
 });
 
 it('an app answers at its host name during rolling upgrades, and when the leading Marathon is lost', async () => {

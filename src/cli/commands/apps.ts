@@ -4,6 +4,7 @@ import { describeAge } from '../../apps/activity/text.ts';
 import { type Listed, type ListedTask, type Locate, listedApp, listedPod } from '../../apps/listed.ts';
 import { askMarathon, evidenceOf } from '../../apps/troubles/ask.ts';
 import { findTroubles } from '../../apps/troubles/trouble.ts';
+import { findBalancerUrls } from '../../cluster/balancer-urls.ts';
 import { askLostNodes } from '../../cluster/status.ts';
 import { placeOfTask } from '../../cluster/task-place.ts';
 import type { Destination } from '../../operations/destination.ts';
@@ -14,7 +15,7 @@ import type { Style } from '../spec.ts';
 import { formatTroubles } from '../status/text.ts';
 import { formatTable } from '../terminal/table.ts';
 
-type Row = Listed & { restarts?: Restarts | undefined };
+type Row = Listed & { restarts?: Restarts | undefined; balancerUrl?: string | undefined };
 
 /** How much of a restart's cause the table shows. */
 const causeLength = 40;
@@ -23,7 +24,7 @@ const causeLength = 40;
 export async function run(context: Context<'apps'>): Promise<void> {
   const apps = (await listAll(await openApps(context))).toSorted((a, b) => (a.document.id < b.document.id ? -1 : 1));
   const withTasks = context.options.tasks === true;
-  const documents = apps.map(({ document, restarts }) => ({ ...document, restarts }));
+  const documents = apps.map(({ document, restarts, balancerUrl }) => ({ ...document, restarts, balancerUrl }));
   context.output.result(documents, appsText(apps, withTasks, context.output.style));
 }
 
@@ -39,10 +40,12 @@ async function listAll({ marathon, mesos, cluster }: Destination): Promise<Row[]
   const lostNow = lost && (async (thorough: boolean) => (thorough ? findLost!(true) : lost));
   const found = await findTroubles(answers, evidenceOf(mesos, cluster?.plan, lostNow));
   const troubles = new Map(found.map((trouble) => [trouble.app, trouble]));
+  const balancerUrls = cluster && (await findBalancerUrls(cluster.plan, answers.apps));
   return [
     ...answers.apps.map((app) => ({
       ...listedApp(app, troubles.get(app.id), locate),
       restarts: restartsOf(app, activity),
+      balancerUrl: balancerUrls?.get(app.id),
     })),
     ...answers.pods.map((pod) => ({
       ...listedPod(pod, troubles.get(pod.id), answers.deployments, locate),
@@ -72,7 +75,7 @@ export function appsText(apps: readonly Row[], withTasks: boolean, style: Style)
   return [table, ...(troubles.length > 0 ? ['', ...troubles] : [])].join('\n');
 }
 
-function appRow({ document: app, instancesRunning, checked }: Listed, style: Style): string[] {
+function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, style: Style): string[] {
   const count = `${instancesRunning}/${app.instances}`;
   const health = !checked
     ? '–'
@@ -87,7 +90,7 @@ function appRow({ document: app, instancesRunning, checked }: Listed, style: Sty
     app.id,
     instancesRunning === app.instances ? style.green(count) : style.yellow(count),
     health,
-    shortList(where),
+    balancerUrl ?? shortList(where),
     [app.pod ? style.dim('pod') : '', deploying].filter(Boolean).join(' '),
   ];
 }

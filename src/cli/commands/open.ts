@@ -3,12 +3,14 @@ import { lookup } from 'node:dns/promises';
 import { readApp } from '../../apps/find-pod.ts';
 import type { AppTarget } from '../../apps/targets.ts';
 import { authorization } from '../../clients/http.ts';
+import { findBalancerUrls } from '../../cluster/balancer-urls.ts';
 import { describe } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
 import { targetEndpoint } from '../../operations/destination.ts';
 import { componentsIn } from '../../plan/services.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { pages } from '../../protocols/components.ts';
+import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
@@ -27,7 +29,10 @@ export async function run(context: Context<'open'>): Promise<void> {
     throw new DevclusterError('notFound', 'NO_PAGES', `The cluster '${cluster.plan.name}' has no web pages`, {
       hint: `It has ${componentsIn(cluster.plan).join(', ')} only.`,
     });
-  await show(context, await addressOf(cluster, page, isForPeople(context)));
+  const inBrowser = isForPeople(context);
+  const address = await addressOf(cluster, page, inBrowser);
+  const { url, balancerUrl } = address;
+  await show(context, address, balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url);
 }
 
 /** Scripts only need the address. */
@@ -37,17 +42,13 @@ interface Address {
   url: string;
   /** An app's address for browsers, which stays the same when its instances are replaced. */
   named?: string;
+  /** The address of an app's virtual host at the load balancer. */
+  balancerUrl?: string | undefined;
 }
 
-async function show(context: Context<'open'>, address: Address): Promise<void> {
-  context.output.result(address, address.url);
-  if (isForPeople(context)) await openInBrowser(address.url);
-}
-
-interface Listener {
-  host: string;
-  port: number;
-  isPod: boolean;
+async function show(context: Context<'open'>, address: Address, url = address.url): Promise<void> {
+  context.output.result(address, url);
+  if (isForPeople(context)) await openInBrowser(url);
 }
 
 async function addressOf(cluster: CliCluster, page: string, inBrowser: boolean): Promise<Address> {
@@ -58,43 +59,50 @@ async function addressOf(cluster: CliCluster, page: string, inBrowser: boolean):
     if (url) return { url };
   }
   const id = `/${page.split('/').filter(Boolean).join('/')}`;
-  const found = await listenerOf(cluster, id);
-  if (!found)
-    throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no running task with a port`, {
-      hint: 'See `devcluster apps --tasks`.',
-    });
-  const direct = `http://${taskHost(cluster.plan, found.host)}:${found.port}`;
-  // Only apps have names there.
-  const end = found.isPod ? undefined : await appsAt(cluster);
-  if (!end) return { url: direct };
-  const name = [...id.split('/').slice(1).reverse(), end.name].join('.');
-  const named = `http://${name}:${end.port}/`;
-  // Safari asks the system, like other programs; other browsers know all names that end in .localhost.
-  const isKnown = (inBrowser && process.platform !== 'darwin') || (await isKnownHere(name));
-  return { url: isKnown ? named : direct, named };
+  const pod = (await cluster.marathon.pods()).find((each) => each.id === id);
+  const address = pod ? findPodAddress(cluster, pod) : await findAppAddress(cluster, id, inBrowser);
+  if (address) return address;
+  throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no running task with a port`, {
+    hint: 'See `devcluster apps --tasks`.',
+  });
 }
 
-/** Where the first running task with a port or, for a pod, container listens. @throws DevclusterError notFound */
-async function listenerOf({ marathon }: CliCluster, id: string): Promise<Listener | undefined> {
-  const pod = (await marathon.pods()).find((each) => each.id === id);
-  const addresses = pod
-    ? pod.instances.flatMap(({ agentHostname: host, containers }) =>
-        containers
-          .filter(({ status }) => status === 'TASK_RUNNING')
-          .flatMap(({ endpoints }) => endpoints.map(({ allocatedHostPort: port }) => ({ host, port, isPod: true }))),
-      )
-    : ((await readApp(marathon, id)).tasks ?? [])
-        .filter(({ state }) => state === 'TASK_RUNNING')
-        .map(({ host, ports: [port] }) => ({ host, port, isPod: false }));
-  return addresses.find((each): each is Listener => Boolean(each.host && each.port));
-}
-
-/** Not every system knows names that end in .localhost; macOS does since version 26. */
-function isKnownHere(name: string): Promise<boolean> {
-  return lookup(name).then(
-    ({ address }) => address === '127.0.0.1',
-    () => false,
+/** Where the first running container with a port listens. */
+function findPodAddress({ plan }: CliCluster, pod: PodStatus): Address | undefined {
+  const [url] = pod.instances.flatMap(({ agentHostname: host, containers }) =>
+    containers
+      .filter(({ status }) => status === 'TASK_RUNNING')
+      .flatMap(({ endpoints }) => endpoints)
+      .flatMap(({ allocatedHostPort: port }) => (host && port ? `http://${taskHost(plan, host)}:${port}` : [])),
   );
+  return url === undefined ? undefined : { url };
+}
+
+/** @throws DevclusterError notFound */
+async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolean): Promise<Address | undefined> {
+  const app = await readApp(cluster.marathon, id);
+  const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
+  if (running.length === 0) return undefined;
+  const balancerUrl = (await findBalancerUrls(cluster.plan, [app])).get(id);
+  const task = running.find(({ host, ports }) => host && ports[0]);
+  // The load balancer also reaches a task in a named network that has no host port.
+  if (!task) return balancerUrl === undefined ? undefined : { url: balancerUrl, balancerUrl };
+  const direct = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
+  const end = await appsAt(cluster);
+  if (!end) return { url: direct, balancerUrl };
+  const named = `http://${[...id.split('/').slice(1).reverse(), end.name].join('.')}:${end.port}/`;
+  return { url: (await isResolvable(named, inBrowser)) ? named : direct, named, balancerUrl };
+}
+
+/**
+ * Whether the host of a URL below .localhost resolves. Most browsers know all such names. Safari asks the system, like
+ * other programs, and not every system knows them; macOS does since version 26.
+ */
+async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
+  if (inBrowser && process.platform !== 'darwin') return true;
+  const host = URL.canParse(url) && new URL(url).hostname;
+  const found = host ? await lookup(host).catch(() => undefined) : undefined;
+  return found?.address === '127.0.0.1';
 }
 
 /** The end of apps' host names, and their port, if the console answers. */

@@ -1,5 +1,6 @@
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
+import { balancerUrlOf } from '../../protocols/marathon-lb/browser.ts';
 import { cluster, findPlace } from './store.ts';
 
 /** The name of the node with this agent or host, which may be an address. */
@@ -13,11 +14,12 @@ export function nameInDns(id: string): string | undefined {
   return services.some(({ component }) => component === 'mesos-dns') ? `${hostnameOf(id)}.marathon.mesos` : undefined;
 }
 
-/** The URL of an app by its name, if the app seems to serve HTTP. */
+/** The URL of an app's virtual host at the load balancer, or else of its own name if it seems to serve HTTP. */
 export function addressOf(app: AppInfo): string | undefined {
-  const at = cluster.value?.appsAt;
-  if (!at || !hasPages(app) || (app.tasksRunning ?? 0) === 0) return undefined;
-  return `http://${hostnameOf(app.id)}.${at}/`;
+  if ((app.tasksRunning ?? 0) === 0) return undefined;
+  const { appsAt, balancerAt } = cluster.value ?? {};
+  const ownUrl = appsAt && hasPages(app) ? `http://${hostnameOf(app.id)}.${appsAt}/` : undefined;
+  return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
 }
 
 /** Marathon gives each app a port named `default`, whether the app listens or not. */
