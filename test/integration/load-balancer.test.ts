@@ -1,0 +1,122 @@
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { type IncomingMessage, request } from 'node:http';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { Site } from '../../src/plan/types.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
+import { httpCall } from '../../src/support/http-client.ts';
+import { askAs, refusals } from '../docker/ask-as.ts';
+import { freePorts } from '../support/real-zookeeper.ts';
+import { skipped } from '../support/skipped.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+
+const notLinux = skipped(process.platform === 'linux', "a node's memory", 'needs /proc');
+const notRoot = skipped(process.getuid?.() === 0, "the load balancer's check of users", 'needs root');
+
+/** Responds with its version and the size of the body, or with a gigabyte. At SIGTERM it finishes its requests. */
+const program = `
+const server = require('http').createServer((request, response) => {
+  if (request.url === '/large') return require('stream').Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(response);
+  let bytes = 0;
+  request.on('data', (chunk) => (bytes += chunk.length)).on('end', () => response.end(process.env.VERSION + ' ' + bytes));
+}).listen(process.env.PORT0, process.env.HOST);
+process.on('SIGTERM', () => server.close());
+`;
+
+describe('a cluster that gets a load balancer', () => {
+  let place: Workplace;
+  let site: Site;
+  let servicePort: number;
+
+  const paths = () => statePaths(place.environment).cluster(place.cluster);
+  const serviceUrl = () => `http://${site.nodes[0]!.address}:${servicePort}`;
+  const browserUrl = (node = 0) => `http://127.0.0.1:${site.nodes[node]!.published['load-balancer-apps'].port}`;
+  const fetchText = async (url: string, body?: string) => {
+    const headers = { Host: `shop.example.com.${place.cluster}.localhost` };
+    const reply = await httpCall(url, { method: body ? 'POST' : 'GET', headers, body, timeoutMs: 60_000 });
+    return `${reply.status} ${reply.body}`;
+  };
+
+  async function deploy(version: string) {
+    const app = {
+      id: '/shop',
+      cmd: 'exec node -e "$PROGRAM"',
+      instances: 2,
+      cpus: 0.1,
+      mem: 64,
+      env: { VERSION: version, PROGRAM: program },
+      portDefinitions: [{ port: servicePort }],
+      constraints: [['node', 'UNLIKE', 'node-1']],
+      healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', delaySeconds: 0, intervalSeconds: 1 }],
+      labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' },
+    };
+    writeFileSync(join(place.folder, 'shop.json'), JSON.stringify(app));
+    await place.json('deploy', 'shop.json');
+  }
+
+  /** Sends GETs and POSTs through two ports until the work is done. @returns the different responses */
+  async function underLoad(work: () => Promise<unknown>, bodies = [undefined, 'order']): Promise<string[]> {
+    const responses = new Set<string>();
+    let isDone = false;
+    const keepAsking = async (url: string, body: string | undefined) => {
+      do responses.add(await fetchText(url, body).catch(String));
+      while (!isDone);
+    };
+    const clients = [serviceUrl(), browserUrl()].flatMap((url) => bodies.map((body) => keepAsking(url, body)));
+    await work().finally(() => (isDone = true));
+    await Promise.all(clients);
+    return [...responses].sort();
+  }
+
+  beforeAll(async () => {
+    place = await createWorkplace();
+    [servicePort] = (await freePorts(1)) as [number];
+    await place.json('up', '--no-samples');
+    writeFileSync(join(place.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
+    await place.json('up');
+    site = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8')).site;
+    await deploy('one');
+  });
+  afterAll(() => place?.close());
+
+  it('serves browsers on every node, and the service port', async () => {
+    for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl)])
+      await expect.poll(() => fetchText(url)).toMatch(/^200 \w+ 0$/);
+  });
+
+  it.skipIf(notRoot || notLinux)('refuses other users', async () => {
+    for (const url of [serviceUrl(), browserUrl()]) expect(refusals).toContain(await askAs(65_534, url));
+  });
+
+  it('fails no request during a rolling upgrade', async () => {
+    await expect.poll(() => fetchText(serviceUrl())).toMatch(/^200/);
+    const responses = await underLoad(() => deploy('two'));
+    expect(responses).toEqual(['200 one 0', '200 one 5', '200 two 0', '200 two 5']);
+  });
+
+  it.skipIf(notLinux)('keeps neither a gigabyte that is uploaded nor one that a client does not read', async () => {
+    const { pid } = JSON.parse(readFileSync(paths().node('node-1').pidFile, 'utf8'));
+    const peakMegabytes = () => Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
+    const before = peakMegabytes();
+    const [unread] = (await once(request(`${serviceUrl()}/large`).end(), 'response')) as [IncomingMessage];
+    const upload = Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(request(serviceUrl(), { method: 'POST' }));
+    expect(await text((await once(upload, 'response'))[0])).toContain(` ${2 ** 30}`);
+    unread.destroy();
+    // Buffers that were passed on stay until the next garbage collection.
+    expect(peakMegabytes() - before).toBeLessThan(128);
+  });
+
+  it('fails no GET while a node with an instance is frozen, until Marathon has replaced that', async () => {
+    const listTasks = async () => (await place.query<{ tasks: { id: string; node: string }[] }[]>('apps'))[0]!.tasks;
+    const [{ node }] = (await listTasks()) as [{ id: string; node: string }];
+    const responses = await underLoad(async () => {
+      await place.json('node', 'pause', node);
+      const countOthers = async () => (await listTasks()).filter((task) => task.node !== node).length;
+      await expect.poll(countOthers, { interval: 500, timeout: 120_000 }).toBe(2);
+    }, [undefined]).finally(() => place.json('node', 'resume', node));
+    expect(responses).toEqual([expect.stringMatching(/^200 \w+ 0$/)]);
+  });
+});
