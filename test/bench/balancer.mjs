@@ -85,7 +85,10 @@ listen tcp
 
 async function measure(host, { http, tcp }) {
   const url = `http://${host}:${http}/`;
-  await until(() => fetch(url), ({ ok }) => ok);
+  await until(
+    () => fetch(url),
+    ({ ok }) => ok,
+  );
   const load = async (connections, duration) => {
     const { stdout } = await run(wrk, ['--latency', '-t1', `-c${connections}`, `-d${duration}s`, url]);
     if (/Non-2xx|Socket errors/.test(stdout)) throw new Error(`requests have failed:\n${stdout}`);

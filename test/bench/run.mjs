@@ -2,9 +2,21 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-const names = ['processes', 'docker', 'real', 'fixture', 'marathon', 'zookeeper', 'console', 'storm', 'logs', 'watch'];
+const names = [
+  'processes',
+  'docker',
+  'real',
+  'fixture',
+  'marathon',
+  'zookeeper',
+  'console',
+  'storm',
+  'logs',
+  'watch',
+  'balancer',
+];
 const args = process.argv.slice(2);
-const chosen = /^[a-z]/.test(args[0] ?? '') ? [args.shift()] : ['processes', 'logs', 'watch'];
+const chosen = /^[a-z]/.test(args[0] ?? '') ? [args.shift()] : ['processes', 'logs', 'watch', 'balancer'];
 if (!names.includes(chosen[0])) {
   console.error(`usage: npm run bench [${names.join('|')}] [-- OPTIONS]`);
   process.exit(2);

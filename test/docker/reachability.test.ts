@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { httpCall } from '../../src/support/http-client.ts';
 import { retry } from '../../src/support/retry.ts';
 import { skipped } from '../support/skipped.ts';
+import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkplace, type DockerWorkplace } from './cluster.ts';
 import { containerOf, engineAnswers, freePort, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -50,14 +51,27 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   const namedNetworks = () => [`${place.cluster}-one`, `${place.cluster}-two`];
 
   const onNode = (name: string) => [['node', 'LIKE', name]];
-  const common = (id: string, node: string) => ({ id, cpus: 0.1, mem: 64, constraints: onNode(node) });
+  /** The cluster has loopback addresses of its own, so these ports are free on this machine too. */
+  const servicePort = (row: string) => 10_100 + rows.indexOf(row);
+  const labelsOf = (row: string) => ({
+    HAPROXY_GROUP: 'external',
+    HAPROXY_0_PORT: String(servicePort(row)),
+    ...(row === 'bridge' ? { HAPROXY_0_VHOST: 'marathon-lb.marathon.mesos' } : {}),
+  });
+  const common = (id: string, node: string) => ({
+    id,
+    cpus: 0.1,
+    mem: 64,
+    constraints: onNode(node),
+    labels: rows.includes(id) ? labelsOf(id) : {},
+  });
   const health = { protocol: 'MESOS_HTTP', path: '/', portIndex: 0, delaySeconds: 0, intervalSeconds: 1 };
   const docker = (name: string) => ({ type: 'DOCKER', docker: { image: name } });
   const httpPort = (row: string) => ({
     containerPort: 8080,
     hostPort: 0,
     name: 'http',
-    labels: { VIP_0: `/${row}:8080` },
+    labels: { VIP_0: `/${row}:8080`, VIP_1: `/moved-${row}:${7000 + rows.indexOf(row)}` },
   });
   const mapped = (row: string) => ({ portMappings: [httpPort(row)] });
   const definitions = () => ({
@@ -168,7 +182,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     await makeTinyImage(testEngine);
     const aliases = Object.fromEntries(rows.map((row) => [`the-${row}`, `/reach/${row}`]));
     const network = { fixedPorts, dockerNetworks: namedNetworks(), aliases };
-    const config = { platform: 'dcos', ports: { console: await freePort() }, network };
+    const config = { platform: 'dcos', loadBalancer: true, ports: { console: await freePort() }, network };
     await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify(config));
     await place.json('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples');
     const node = await place.inspect('node-1');
@@ -272,6 +286,49 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   test.each(fixedPorts)('an app for slave_public is reached at its fixed port %i', async (port) => {
     const address = `${agent}:${port}`;
     expect((await askFrom(nodeContainer(2), [], [address]))[address]).toEqual({ answer: 'public' });
+  });
+
+  describe('the load balancer', () => {
+    const balancer = 'marathon-lb.marathon.mesos';
+    const expectAnswers = (from: string, expected: [address: string, answer: string][]) =>
+      expect
+        .poll(() =>
+          askFrom(
+            from,
+            [],
+            expected.map(([address]) => address),
+          ),
+        )
+        .toMatchObject(Object.fromEntries(expected.map(([address, answer]) => [address, { answer }])));
+
+    test("serves each kind of task at its service port and at a VIP's port, by name and at an agent's address", async () => {
+      const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
+      const hosts = [balancer, 'marathon-lb-internal.marathon.mesos', agent];
+      await expectAnswers(client, [
+        ...withAgentService.flatMap((row) =>
+          hosts.map((host): [string, string] => [`${host}:${servicePort(row)}`, row]),
+        ),
+        ...withOwnAddress.map((row): [string, string] => [
+          `moved-${row}.marathon.l4lb.thisdcos.directory:${7000 + rows.indexOf(row)}`,
+          row,
+        ]),
+      ]);
+    });
+
+    test('is found by its name from the node whose port 80 an app has', async () => {
+      await expectAnswers(nodeContainer(1), [
+        [`${balancer}:80`, 'bridge'],
+        [`${agent}:80`, 'public'],
+      ]);
+    });
+
+    test("serves this machine at the nodes' loopback addresses, but no foreign host name", async () => {
+      const { endpoints } = await place.query<{ endpoints: { marathon: string } }>('status');
+      const url = `http://${new URL(endpoints.marathon).hostname}:${servicePort('bridge')}`;
+      expect(String((await httpCall(url)).body)).toBe('bridge');
+      expect((await httpCall(url, { headers: { Host: 'foreign.test' } })).status).toBe(503);
+      if (process.getuid?.() === 0) expect(refusals).toContain(await askAs(65_534, url));
+    });
   });
 
   test('the leader is found by its name from every task', () => {

@@ -102,7 +102,9 @@ describe('a cluster that gets a load balancer', () => {
     const peakMegabytes = () => Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
     const before = peakMegabytes();
     const [unread] = (await once(request(`${serviceUrl()}/large`).end(), 'response')) as [IncomingMessage];
-    const upload = Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(request(serviceUrl(), { method: 'POST' }));
+    const upload = Readable.from(Array(1024).fill(Buffer.alloc(1 << 20))).pipe(
+      request(serviceUrl(), { method: 'POST' }),
+    );
     expect(await text((await once(upload, 'response'))[0])).toContain(` ${2 ** 30}`);
     unread.destroy();
     // Buffers that were passed on stay until the next garbage collection.

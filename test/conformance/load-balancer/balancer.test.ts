@@ -298,7 +298,11 @@ describe('a port', () => {
 
   it("is left to the user's own /marathon-lb, while browsers are still served", async () => {
     const { ports, free, setApps } = await startBalancer();
-    await setApps(appWith('/shop', free[0]!, shop, [await startTask('shop')]), { id: '/marathon-lb', instances: 1, networks: [] });
+    await setApps(appWith('/shop', free[0]!, shop, [await startTask('shop')]), {
+      id: '/marathon-lb',
+      instances: 1,
+      networks: [],
+    });
     for (const port of [free[0]!, ports.http, ports.admin]) expect((await call(port)).status).toBe('refused');
     expect(appOf(await call(ports.browsers, { host: 'shop.example.com' }))).toBe('shop');
   });

@@ -47,7 +47,14 @@ export function taskAt(port: number, more: object = {}): object {
 /** An app as Marathon returns it, in the group `external`. */
 export function appWith(id: string, servicePort: number, labels: object, tasks: object[]): Record<string, unknown> {
   const portDefinitions = [{ port: servicePort, protocol: 'tcp' }];
-  return { id, instances: tasks.length, networks: [{ mode: 'host' }], portDefinitions, labels: { HAPROXY_GROUP: 'external', ...labels }, tasks };
+  return {
+    id,
+    instances: tasks.length,
+    networks: [{ mode: 'host' }],
+    portDefinitions,
+    labels: { HAPROXY_GROUP: 'external', ...labels },
+    tasks,
+  };
 }
 
 /** A load balancer at free ports, whose Marathon has the apps of the last `setApps`. */
