@@ -39,11 +39,24 @@ const library = {
   external: ['vitest', 'vitest/node'],
 };
 
+/** Only a load balancer's first certificate needs this library, and every node would hold it in memory. */
+const separateForge = {
+  name: 'separate-forge',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^node-forge$/ }, () => ({ path: './node-host-forge.cjs', external: true })),
+};
+
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
     buildCachedBundle({ entry: 'src/cli/main.ts', name: 'cli', dist: fresh, earlier: dist, plugins: [commandLines] }),
-    buildCachedBundle({ entry: 'src/embedded/node-host/main.ts', name: 'node-host', dist: fresh, earlier: dist }),
+    buildCachedBundle({
+      entry: 'src/embedded/node-host/main.ts',
+      name: 'node-host',
+      dist: fresh,
+      earlier: dist,
+      plugins: [separateForge],
+    }),
     build({
       ...library,
       ...unmocked(checkedModules),
@@ -59,10 +72,10 @@ try {
       format: 'esm',
     }),
     buildConsole({ root, folder: join(fresh, 'console'), earlier: join(dist, 'console') }),
-    // For containers; so small that a code cache would save nothing.
+    // The forwarder is so small, and the library so rarely loaded, that code caches would save nothing.
     build({
       ...library,
-      entryPoints: { 'port-forwarder': 'src/embedded/forwarder/main.ts' },
+      entryPoints: { 'port-forwarder': 'src/embedded/forwarder/main.ts', 'node-host-forge': 'node-forge' },
       outExtension: { '.js': '.cjs' },
       format: 'cjs',
       minify: true,
