@@ -9,7 +9,7 @@ import {
   sendReply,
 } from '../../support/http-proxy.ts';
 import { type Failure, tryInstances } from './attempts.ts';
-import type { Balancer } from './balancer.ts';
+import { type Balancer, connectToInstance } from './balancer.ts';
 import type { Target } from './frontends.ts';
 import { buildRequestHeaders, buildResponseHeaders, readStickyCookie } from './headers.ts';
 import type { Instance } from './routes.ts';
@@ -87,7 +87,8 @@ function send(
       // The app may have responded without reading the whole body.
       if (response.headersSent) return void request.resume();
       error ??= new Error('it closed the connection');
-      resolve({ error, kind: isSent ? classifyFailure(forwarding, upstream, error) : 'unsent' });
+      if (!isSent) return resolve({ error, kind: 'unsent' });
+      resolve(classifyFailure(balancer, forwarding, { instance, error, wasReused: upstream.reusedSocket }));
     });
   });
 }
@@ -117,14 +118,27 @@ function sendBody(forwarding: Forwarding, upstream: ClientRequest): void {
   upstream.prependOnceListener('close', () => request.off('data', write).off('end', end).pause());
 }
 
-/**
- * The system resets a connection that is closed with unread data, as when an app shuts down while connections wait to be
- * accepted. So after a reset even a POST is repeated, whereas an orderly close may follow its processing.
- */
-function classifyFailure({ request, chunks }: Forwarding, upstream: ClientRequest, error: Error): Failure['kind'] {
+/** Decides whether a request that was sent may be sent again. */
+async function classifyFailure(
+  balancer: Balancer,
+  { request, chunks }: Forwarding,
+  { instance, error, wasReused }: { instance: Instance; error: Error; wasReused: boolean },
+): Promise<Failure> {
   const code = systemCode(error);
-  if (code === 'ETIMEDOUT') return 'timeout';
+  if (code === 'ETIMEDOUT') return { error, kind: 'timeout' };
+  // Node.js also reports an orderly close as ECONNRESET, but without a system call.
   const isReset = (code === 'ECONNRESET' || code === 'EPIPE') && 'syscall' in error;
-  if (isReset && chunks) return 'repeatable';
-  return isRepeatable(request) && (upstream.reusedSocket || code === 'EHOSTUNREACH') ? 'repeatable' : 'final';
+  if (isRepeatable(request))
+    return { error, kind: isReset || wasReused || code === 'EHOSTUNREACH' ? 'repeatable' : 'final' };
+  // When an app closes its listener, the system resets the connections that it hadn't accepted yet.
+  const wasUnread = isReset && chunks !== undefined && (await hasStoppedListening(balancer, instance));
+  return { error, kind: wasUnread ? 'repeatable' : 'final' };
+}
+
+function hasStoppedListening({ context }: Balancer, instance: Instance): Promise<boolean> {
+  return new Promise((resolve) => {
+    const probe = connectToInstance(context, instance);
+    probe.on('error', (error) => resolve(systemCode(error) === 'ECONNREFUSED'));
+    probe.once('connect', () => probe.destroy()).once('close', () => resolve(false));
+  });
 }

@@ -102,23 +102,32 @@ describe('a request', () => {
     expect(appOf(await reply)).toBe('successor');
   });
 
-  it('is repeated with its body after a reset', async () => {
-    const resetting = await serve(createServer((socket) => socket.once('data', () => socket.resetAndDestroy())));
+  it('is repeated with its body if an instance resets it and stops listening', async () => {
+    const server = createServer((socket) =>
+      socket.once('data', () => {
+        server.close();
+        socket.resetAndDestroy();
+      }),
+    );
+    const resetting = await serve(server);
     const { port } = await startShop([taskAt(resetting), taskAt(await echoBody())]);
     for (let i = 0; i < 2; i++) expect((await call(port, { body: 'order' })).text).toBe('order');
   });
 
-  it('is not repeated if the app may have processed it', async () => {
-    let orders = 0;
-    const dropping = await serveHttp((request, response) => {
-      if (request.method === 'GET') return void response.end();
-      orders++;
-      request.resume().once('end', () => request.socket.destroy());
-    });
-    const { port } = await startShop([taskAt(dropping)]);
-    await call(port);
-    expect([(await call(port, { body: 'order' })).status, orders]).toEqual([502, 1]);
-  });
+  it.each(['destroy', 'resetAndDestroy'] as const)(
+    'is not repeated if the app may have processed it before %s',
+    async (close) => {
+      let orders = 0;
+      const dropping = await serveHttp((request, response) => {
+        if (request.method === 'GET') return void response.end();
+        orders++;
+        request.resume().once('end', () => request.socket[close]());
+      });
+      const { port } = await startShop([taskAt(dropping)]);
+      await call(port);
+      expect([(await call(port, { body: 'order' })).status, orders]).toEqual([502, 1]);
+    },
+  );
 
   it('goes to another instance when Marathon has lost the one for which it waits', async () => {
     const arrived = withResolvers();
