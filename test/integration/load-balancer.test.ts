@@ -36,7 +36,13 @@ describe('a cluster that gets a load balancer', () => {
   const browserUrl = (node = 0) => `http://127.0.0.1:${site.nodes[node]!.published['load-balancer-apps'].port}`;
   const fetchText = async (url: string, body?: string) => {
     const headers = { Host: `shop.example.com.${place.cluster}.localhost` };
-    const reply = await httpCall(url, { method: body ? 'POST' : 'GET', headers, body, timeoutMs: 60_000 });
+    const reply = await httpCall(url, {
+      method: body ? 'POST' : 'GET',
+      headers,
+      body,
+      timeoutMs: 60_000,
+      verifyTls: false,
+    });
     return `${reply.status} ${reply.body}`;
   };
 
@@ -82,8 +88,8 @@ describe('a cluster that gets a load balancer', () => {
   });
   afterAll(() => place?.close());
 
-  it('serves browsers on every node, and the service port', async () => {
-    for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl)])
+  it('serves browsers on every node, also with TLS, and the service port', async () => {
+    for (const url of [serviceUrl(), ...[0, 1, 2].map(browserUrl), browserUrl().replace('http', 'https')])
       await expect.poll(() => fetchText(url)).toMatch(/^200 \w+ 0$/);
   });
 
