@@ -55,6 +55,8 @@ export function startHealthCheck(
     } catch (error) {
       if (systemCode(error) === offNetwork) return undefined;
       failure = `failed: ${messageOf(error)}`;
+      // Otherwise the command hasn't run, mostly because its container has just ended.
+      if (systemCode(error) !== 'ETIMEDOUT') return false;
     }
     // Anybody can repeat a request, but only the agent sees why a command fails during the grace period.
     if (target.kind === 'command' && !signal.aborted) noteFailure(failure);

@@ -104,7 +104,9 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
 
   const once: Prober['probe'] = async (target, timeoutMs, signal) => {
     const late = new AbortController();
-    const cancel = clock.after(timeoutMs, () => late.abort(new Error(`no result in ${timeoutMs} ms`)));
+    const cancel = clock.after(timeoutMs, () =>
+      late.abort(Object.assign(new Error(`no result in ${timeoutMs} ms`), { code: 'ETIMEDOUT' })),
+    );
     const both = AbortSignal.any([signal, late.signal]);
     try {
       if (target.kind === 'http') return await http(target, both);
