@@ -7,7 +7,7 @@ interface Parameter {
 }
 
 /** A parameter that the embedded agent can't honour. */
-export interface ParameterProblem extends Parameter {
+interface ParameterProblem extends Parameter {
   /** A task with a rejected parameter never starts. A task with an ignored one runs without it. */
   effect: 'rejected' | 'ignored';
   /** A clause in lower case, without a full stop. */

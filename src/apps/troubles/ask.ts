@@ -9,9 +9,10 @@ import { httpCall } from '../../support/http-client.ts';
 import { lastCheckFailure } from '../tasks/files.ts';
 import { lastTaskLines } from '../tasks/logs.ts';
 import { readerOf } from '../tasks/stream-reader.ts';
-import type { HttpCheck, MarathonAnswers } from './cause.ts';
+import type { MarathonAnswers } from './cause.ts';
 import type { FindPlace } from './lost-nodes.ts';
 import { pastEnds } from './past-ends.ts';
+import type { HttpCheck } from './readiness.ts';
 import { roomOf } from './room.ts';
 import { type Evidence, findTroubles, type Trouble } from './trouble.ts';
 

@@ -9,7 +9,7 @@ import type {
 } from '../../protocols/marathon/types.ts';
 import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import { type EndOf, startsOf, taskBefore } from './past-ends.ts';
-import { findUnready } from './readiness.ts';
+import { findUnready, type HttpCheck } from './readiness.ts';
 
 /** Answers of Marathon's public API about apps, which are enough to find out why one isn't running. */
 export interface MarathonAnswers {
@@ -62,15 +62,6 @@ export type Cause =
 
 /** What an instance in the queue awaits before its first offer is refused. */
 export const anOffer = 'an offer of a node';
-
-/** A request that Marathon makes to a task. */
-export interface HttpCheck {
-  host: string;
-  port: number;
-  path: string;
-  /** The statuses with which it passes; by default 200 to 399. */
-  statuses?: readonly number[];
-}
 
 /** The HTTP health check of a task that never passed it. Marathon doesn't report failures in the grace period. */
 interface FirstCheck extends HttpCheck {

@@ -1,8 +1,23 @@
 import type { AppInfo, DeploymentInfo, ReadinessCheck, Task } from '../../protocols/marathon/types.ts';
-import type { Cause } from './cause.ts';
+
+/** A request that Marathon makes to a task. */
+export interface HttpCheck {
+  host: string;
+  port: number;
+  path: string;
+  /** The statuses with which it passes; by default 200 to 399. */
+  statuses?: readonly number[];
+}
+
+interface Unready {
+  kind: 'starting';
+  awaits: string;
+  /** The request to repeat, since Marathon doesn't keep the response by default. */
+  readiness?: HttpCheck;
+}
 
 /** The readiness check that keeps an app's deployment waiting, although the task runs. */
-export function findUnready(app: AppInfo, deployments: readonly DeploymentInfo[]): Cause | undefined {
+export function findUnready(app: AppInfo, deployments: readonly DeploymentInfo[]): Unready | undefined {
   const [check] = app.readinessChecks ?? [];
   const result = deployments
     .flatMap(({ currentActions }) => currentActions.filter((action) => action.app === app.id))

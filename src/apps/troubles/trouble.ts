@@ -1,8 +1,9 @@
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { anOffer, type Cause, causeOf, type HttpCheck, type MarathonAnswers } from './cause.ts';
+import { anOffer, type Cause, causeOf, type MarathonAnswers } from './cause.ts';
 import { causeByNode, type FindPlace } from './lost-nodes.ts';
 import { crashesUpTo, type EndOf, startsOf } from './past-ends.ts';
 import { causeOfPod, demandOfPod } from './pod-cause.ts';
+import type { HttpCheck } from './readiness.ts';
 import { fixedPorts, lackOfPorts, lackOfRoom, type Room } from './room.ts';
 import { type Demand, describeCause } from './text.ts';
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { type HttpCheck, type MarathonAnswers, unhealthyTasks } from '../../../src/apps/troubles/cause.ts';
+import { type MarathonAnswers, unhealthyTasks } from '../../../src/apps/troubles/cause.ts';
+import type { HttpCheck } from '../../../src/apps/troubles/readiness.ts';
 import type { Room } from '../../../src/apps/troubles/room.ts';
 import { findTroubles } from '../../../src/apps/troubles/trouble.ts';
 import type { PodStatus, QueuePodItem } from '../../../src/protocols/marathon/pods.ts';
