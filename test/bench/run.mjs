@@ -13,6 +13,7 @@ const names = [
   'storm',
   'logs',
   'watch',
+  'preflight',
   'balancer',
 ];
 const args = process.argv.slice(2);
