@@ -12,7 +12,7 @@ export interface ExtraNames {
 }
 
 /** An alias stands for another name of the cluster, or for the first of these apps or pods that runs. */
-export type AliasTarget = { name: string } | { ids: readonly string[] };
+type AliasTarget = { name: string } | { ids: readonly string[] };
 
 /** @param domain the domain of Mesos-DNS */
 export function parseAliasTarget(target: string, domain: string): AliasTarget {

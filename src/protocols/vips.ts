@@ -37,7 +37,7 @@ export interface Vip {
  * A name resolves to the addresses of its tasks or of their agents, or to the load balancer, which then listens on the
  * VIP's port; on port 80 it treats the name as a virtual host. `reason` completes the sentence "The VIP isn't served, because …".
  */
-export type VipRoute =
+type VipRoute =
   | { via: 'dns'; address: 'task' | 'agent' }
   | { via: 'balancer' }
   | { via: 'none'; code: keyof typeof reasons; reason: string };

@@ -1,3 +1,4 @@
+import { parseVip } from '../../protocols/vips.ts';
 import type { Say } from './manifest.ts';
 import type { Port } from './ports.ts';
 
@@ -84,7 +85,9 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
 /** The port that was known by a number. */
 function portFor(exposed: Exposed | undefined, host: string, old: string): Port | undefined {
   const ports = exposed?.ports ?? [];
-  const balanced = ports.find(({ vips }) => vips.some((vip) => nameOfVip(vip) === host && vip.endsWith(`:${old}`)));
+  const balanced = ports.find(({ vips }) =>
+    vips.some((vip) => parseVip(vip)?.host === host && vip.endsWith(`:${old}`)),
+  );
   const port = Number(old);
   return balanced ?? ports.find(({ service, number }) => service === port || number === port);
 }
@@ -94,8 +97,6 @@ const isAddress = (vip: string) => /^(\d+(\.\d+){3}|\[[\da-f:]+\]):\d+$/i.test(v
 
 const patternOf = (address: string) => new RegExp(`(?<![\\d.])${address.replace(/[.[\]]/g, '\\$&')}(?!\\d)`, 'g');
 
-const nameOfVip = (vip: string) => `${vip.replace(/:\d+$/, '').replaceAll('/', '')}.marathon.l4lb.thisdcos.directory`;
-
 /** The names of an app in Mesos-DNS, of which DC/OS wrote some with hyphens, and those of its load balancer. */
 function namesOf({ id, ports }: Exposed, domain: string): string[] {
   const parts = id.split('/').filter(Boolean).reverse();
@@ -103,6 +104,6 @@ function namesOf({ id, ports }: Exposed, domain: string): string[] {
   const vips = ports.flatMap((port) => port.vips.filter((vip) => !isAddress(vip)));
   return [
     ...['.', '-'].flatMap((mark) => [domain, ...places].map((place) => `${parts.join(mark)}.marathon.${place}`)),
-    ...vips.map(nameOfVip),
+    ...vips.flatMap((vip) => parseVip(vip)?.host ?? []),
   ];
 }

@@ -1,5 +1,6 @@
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, Labels, NetworkProtocol } from '../../protocols/marathon/types.ts';
+import { listVipLabels } from '../../protocols/vips.ts';
 import type { Say } from './manifest.ts';
 import { portName } from './names.ts';
 
@@ -133,7 +134,7 @@ function toPorts(declared: readonly Declared[]): Port[] {
   const services = { TCP: new Set<number>(), UDP: new Set<number>() };
   return declared.map(({ name, labels = {}, protocol, listens, service, hadHostPort, isOfCheck }, index) => {
     const protocols = protocol.split(',').map((each) => each.toUpperCase() as 'TCP' | 'UDP');
-    const vips = Object.entries(labels).flatMap(([key, value]) => (isVip(key) ? [value] : []));
+    const vips = listVipLabels(labels);
     const number = listens || free(taken, firstPort);
     const wanted = Number(/:(\d+)$/.exec(vips[0] ?? '')?.[1]) || listens || service || number;
     const used = new Set(protocols.flatMap((each) => [...services[each]]));
@@ -160,5 +161,3 @@ export function byProtocol<T>({ name, protocols }: Port, entry: (name: string, p
     entry(i === 0 ? name : `${name.slice(0, 11).replace(/-$/, '')}-${protocol.toLowerCase()}`, protocol),
   );
 }
-
-const isVip = (label: string) => /^VIP_\d+$/.test(label);
