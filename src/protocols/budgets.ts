@@ -28,10 +28,13 @@ export const megabyte = 2 ** 20;
 /** Marks the task of `job run`, whose output is a result that its client may still have to read. */
 export const jobLabel = 'devcluster.job';
 
+export function isJobTask({ labels }: TaskInfo): boolean {
+  return labels?.labels?.some(({ key }) => key === jobLabel) === true;
+}
+
 /** How many bytes of a task's `stdout` or `stderr` are kept. A job's may be as large as an ended sandbox. */
-export function outputBytesOf({ labels }: TaskInfo, { output, endedSandboxes }: Budgets): number {
-  const isJob = labels?.labels?.some(({ key }) => key === jobLabel);
-  return (isJob ? Math.max(output, endedSandboxes) : output) * megabyte;
+export function outputBytesOf(task: TaskInfo, { output, endedSandboxes }: Budgets): number {
+  return (isJobTask(task) ? Math.max(output, endedSandboxes) : output) * megabyte;
 }
 
 /**

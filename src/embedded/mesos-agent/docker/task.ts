@@ -3,6 +3,7 @@
  * is back. Sources: src/slave/containerizer/docker.cpp, src/docker/executor.cpp and src/launcher/default_executor.cpp of
  * Apache Mesos, and recorded updates.
  */
+import { isJobTask } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { hasLostNetwork } from '../../../protocols/docker-network.ts';
 import { endBySignal } from '../../../protocols/mesos/task-record.ts';
@@ -219,7 +220,9 @@ async function end(task: DockerTask, container: RunningContainer, info: Containe
   const { ExitCode: status, OOMKilled } = info.State;
   const settle = async () => {
     const inTime = new AbortController();
-    await Promise.race([output?.finish(), sleep(lastOutputMs, inTime.signal).catch(() => {})]);
+    // A job's client takes the task's end for the end of its output, so that is copied however long it takes.
+    if (isJobTask(spec.task)) await output?.finish();
+    else await Promise.race([output?.finish(), sleep(lastOutputMs, inTime.signal).catch(() => {})]);
     inTime.abort();
     if (!life.signal.aborted) docker.retire(info);
   };
