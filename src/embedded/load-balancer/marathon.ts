@@ -27,7 +27,7 @@ const reconnectMs = 100;
 /** The least pause between two readings. After a slow one the pause is as long, so that Marathon has time for its work. */
 const pauseMs = 10;
 
-export interface MarathonWatch {
+interface MarathonWatch {
   settings: Pick<BalancerSettings, 'marathon' | 'servesVips'>;
   context: Pick<ServiceContext, 'network' | 'clock' | 'log'>;
   signal: AbortSignal;

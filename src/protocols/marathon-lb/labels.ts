@@ -28,13 +28,13 @@ export function parsePathRule(value: string): PathRule | undefined {
   return isPlain ? { prefixes, ignoresCase: flags.includes('-i') } : undefined;
 }
 
-export function parsePort(value: string): number | undefined {
+function parsePort(value: string): number | undefined {
   const port = /^\s*\d+\s*$/.test(value) ? Number(value) : 0;
   return port >= 1 && port <= 65_535 ? port : undefined;
 }
 
 /** A label that the load balancer doesn't follow. `reason` completes the sentence "The label is ignored, because …". */
-export interface UnsupportedLabel {
+interface UnsupportedLabel {
   label: string;
   reason: string;
 }
