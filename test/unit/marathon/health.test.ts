@@ -31,7 +31,9 @@ function watch(fields: Partial<AppHealthCheck> = {}) {
     task: { id: 'app.instance-1._app.1', hostPorts: [31000], stagedAt: t0, startedAt: t0, ipAddresses: [] },
     placement: { agentId: 'S', host: 'agent', attributes: [] },
   });
-  const root = makeRoot(makeApp('/app', { healthChecks: [{ ...check, ...fields }] }));
+  // By default, an unreachable instance is expunged at once.
+  const unreachableStrategy = { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 };
+  const root = makeRoot(makeApp('/app', { healthChecks: [{ ...check, ...fields }], unreachableStrategy }));
   const leader = lead({ root, instances: [instance] });
   const { marathon, act, probes, pass, answer, killed, events } = leader;
   const asked: string[] = [];
