@@ -19,7 +19,7 @@ export interface Balancer {
 }
 
 /** A request or connection that an instance is serving. */
-export interface Exchange {
+interface Exchange {
   address: string;
   client: { writableLength: number };
   upstream: { destroy(error: Error): void };
