@@ -3,6 +3,7 @@ import { defaultModelConfig } from '../../protocols/marathon/definition/config.t
 import { explainErrors } from '../../protocols/marathon/definition/explain.ts';
 import { parentOf } from '../../protocols/marathon/definition/path-id.ts';
 import type { Problem } from '../../protocols/marathon/definition/problem.ts';
+import type { PodContainer } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { complete } from '../definitions/mistakes.ts';
@@ -73,7 +74,7 @@ export function appOf({ spec }: Workload): AppDefinition | undefined {
 }
 
 /** The containers of a pod with their paths, which end with a dot; none for an app. */
-export function podContainersOf({ spec }: Workload) {
+export function podContainersOf({ spec }: Workload): (PodContainer & { path: string })[] {
   return 'containers' in spec
     ? spec.containers.map((each) => ({ ...each, path: `containers[name=${each.name}].` }))
     : [];
