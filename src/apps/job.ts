@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
 import { noAnswerWithin } from '../clients/timeout.ts';
-import { jobLabel } from '../protocols/budgets.ts';
+import { jobLabel, lostOutputPrefix } from '../protocols/budgets.ts';
 import { scalarOf } from '../protocols/mesos/resources.ts';
 import type { Amounts } from '../protocols/mesos/types.ts';
 import {
@@ -97,6 +97,7 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
       throw reason;
     });
     const loss = await output;
+    if (end.message?.startsWith(lostOutputPrefix)) throw outputLost(taskId, end.message.slice(lostOutputPrefix.length));
     const exitCode = exitCodeOf(end);
     if (loss && exitCode === 0) throw loss;
     return { taskId, exitCode };
@@ -119,13 +120,17 @@ async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<
   } catch (cause) {
     await options.onOutput(Buffer.from(`devcluster: the output can't be read: ${messageOf(cause)}\n`), 'stderr');
     if (!sandbox && options.mayLackOutput) return undefined;
-    const message = `The job has succeeded, but its output is incomplete: ${messageOf(cause)}`;
-    return new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
-      hint: 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
-      details: { task: taskId, exitCode: 0 },
-      cause,
-    });
+    return outputLost(taskId, cause);
   }
+}
+
+function outputLost(taskId: string, cause: unknown): DevclusterError {
+  const message = `The job has succeeded, but its output is incomplete: ${messageOf(cause)}`;
+  return new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
+    hint: 'If it may run twice, run it again. For large output, redirect to a file or raise budgets.endedSandboxes.',
+    details: { task: taskId, exitCode: 0 },
+    cause,
+  });
 }
 
 /** Jobs run as the same user as apps: the caller's name may not exist on the nodes. */

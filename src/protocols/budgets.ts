@@ -28,6 +28,9 @@ export const megabyte = 2 ** 20;
 /** Marks the task of `job run`, whose output is a result that its client may still have to read. */
 export const jobLabel = 'devcluster.job';
 
+/** Begins the message of the last status of a job that succeeded, but whose agent may lack a part of its output. */
+export const lostOutputPrefix = 'Container exited with status 0, but its output may be incomplete: ';
+
 export function isJobTask({ labels }: TaskInfo): boolean {
   return labels?.labels?.some(({ key }) => key === jobLabel) === true;
 }

@@ -1,12 +1,15 @@
+import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { inContainer } from '../../src/runtime/docker/containers.ts';
 import { inImage } from '../../src/runtime/docker/images/embedded-image.ts';
 import { httpCall } from '../../src/support/http-client.ts';
+import { bin } from '../integration/devcluster.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { askAs, refusals } from './ask-as.ts';
@@ -136,6 +139,17 @@ describe.skipIf(none)('a single node in Docker', () => {
     await place.json('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait');
     const apps = async () => (await place.run('apps')).stdout;
     await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
+  });
+
+  it('delivers every byte that a job with an image writes', async () => {
+    await makeTinyImage(testEngine);
+    const script = 'print pack("C*", 0..255) x 40000; print STDERR "done\\n"';
+    const args = [bin, 'job', 'run', '-q', '--image', tinyImage, '--', 'perl', '-e', script];
+    const options = { cwd: place.folder, env: place.environment, encoding: 'buffer', maxBuffer: 64 << 20 } as const;
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, args, options);
+    const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+    expect([stdout.length, stderr.toString()]).toEqual([10_240_000, 'done\n']);
+    expect(stdout.equals(Buffer.alloc(10_240_000, allBytes))).toBe(true);
   });
 
   it('does not count tasks that exit with 0 when their node is stopped as crashed', async () => {

@@ -85,6 +85,8 @@ export interface Engine {
     what: { follow: boolean; tail: number | 'all' },
     signal: AbortSignal,
   ): Promise<IncomingMessage>;
+  /** The container's output from now until its end, see `createDemultiplexer`. It need not have started yet. */
+  attach(container: string, signal: AbortSignal): Promise<IncomingMessage>;
   /** Reports events of containers with these labels; resolves when the stream of events has begun. */
   events(
     labels: Readonly<Record<string, string>>,
@@ -144,6 +146,8 @@ export function createEngine(socketPath: string): Engine {
         `${pathOf(container)}/logs?follow=${Number(follow)}&stdout=1&stderr=1&timestamps=1&tail=${tail}`,
         signal,
       ),
+    attach: (container, signal) =>
+      stream(engine, `${pathOf(container)}/attach?stream=1&stdout=1&stderr=1`, signal, { method: 'POST' }),
     async events(labels, actions, signal) {
       const query = filters(labels, { type: ['container'], event: actions });
       return jsonLines<EngineEvent>(await stream(engine, `/events?filters=${query}`, signal));

@@ -162,7 +162,7 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
   positions[name] = position;
 }
 
-async function withFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
+export async function withFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
   const stdout = await openOutput(sandbox, 'stdout');
   try {
     const stderr = await openOutput(sandbox, 'stderr');

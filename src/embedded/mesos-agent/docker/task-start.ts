@@ -1,4 +1,5 @@
 /** Starts a task's container: sandbox, files, image, container. */
+import { isJobTask } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { messageOf } from '../../../support/errors.ts';
 import { untilAborted } from '../../../support/settle.ts';
@@ -12,6 +13,7 @@ import type { TaskSpec } from '../tasks/task-spec.ts';
 import { giveVolumes, readSecret } from '../tasks/volumes.ts';
 import { createContainer, exitCodeOf } from './create-container.ts';
 import { nodeContainer } from './group-network.ts';
+import { copyJobOutput } from './job-output.ts';
 import { limitedLogs } from './log-limits.ts';
 import { type LogSizes, logSizes } from './logs.ts';
 import { mesosContainer } from './mesos-container.ts';
@@ -38,11 +40,13 @@ export async function startContainer(
   const sizes = await logSizes(spec.directory);
   const described = describe(labelsOf(task, sizes));
   const { HostConfig } = described.request;
-  HostConfig.LogConfig = limitedLogs(HostConfig.LogConfig, spec.outputBytes);
+  HostConfig.LogConfig = isJobTask(spec.task)
+    ? { Type: 'none', Config: {} }
+    : limitedLogs(HostConfig.LogConfig, spec.outputBytes);
   if (isNodeNetwork(described.network)) await mountNameFiles(HostConfig, spec.secretsFolder);
   const launched = launch(task, described, killed, onPrepared);
   try {
-    return { id: await untilAborted(launched, killed), at: described, joined, sizes };
+    return { ...(await untilAborted(launched, killed)), at: described, joined, sizes };
   } catch (error) {
     // A hanging engine may still start it. If the agent is ending, the next one takes it over.
     if (!life.signal.aborted) void launched.catch(() => {}).then(() => docker.discard(name));
@@ -135,13 +139,18 @@ async function launch(
   described: TaskContainer,
   signal: AbortSignal,
   onPrepared: () => void,
-): Promise<string> {
-  const { docker, name, spec } = task;
+): Promise<Pick<RunningContainer, 'id' | 'jobOutput'>> {
+  const { docker, name, spec, life } = task;
   // Swarm looks for the container at the task's first status. The engine's refusal still comes after that.
   const id = await createContainer(docker, name, spec.containerId, described, signal).finally(onPrepared);
   signal.throwIfAborted();
-  await whileAway(() => docker.engine.start(id), signal, docker.flags.launchTimeoutMs);
-  return id;
+  const { launchTimeoutMs } = docker.flags;
+  const attach = () => docker.engine.attach(id, life.signal);
+  const job = isJobTask(spec.task) && {
+    jobOutput: copyJobOutput(await whileAway(attach, signal, launchTimeoutMs), spec.directory),
+  };
+  await whileAway(() => docker.engine.start(id), signal, launchTimeoutMs);
+  return { id, ...job };
 }
 
 /** What `docker run` would have said. */

@@ -3,7 +3,7 @@
  * is back. Sources: src/slave/containerizer/docker.cpp, src/docker/executor.cpp and src/launcher/default_executor.cpp of
  * Apache Mesos, and recorded updates.
  */
-import { isJobTask } from '../../../protocols/budgets.ts';
+import { isJobTask, lostOutputPrefix } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { hasLostNetwork } from '../../../protocols/docker-network.ts';
 import { endBySignal } from '../../../protocols/mesos/task-record.ts';
@@ -21,6 +21,7 @@ import { addressIn, networkInfosOf, statusData } from './describe.ts';
 import type { ContainerInspect } from './engine.ts';
 import { openForwards } from './forward.ts';
 import { enterGroup, leaveGroup } from './group-network.ts';
+import { findOutputLoss } from './job-output.ts';
 import { followLogs, type LogSizes } from './logs.ts';
 import type { TaskNetwork } from './network.ts';
 import { networkOfTask, startContainer } from './task-start.ts';
@@ -124,9 +125,10 @@ async function follow(task: DockerTask, container: RunningContainer): Promise<St
   });
   const look = coalesce(() => lookAt(task, container, () => void look()));
   const logs = { sandbox: spec.directory, start: sizes, terminal: info?.Config.Tty ?? false, log: docker.log };
-  const output = followLogs(docker.engine, id, { ...logs, budget: spec.outputBytes });
-  container.output = output;
-  whenAborted(signal, output.stop);
+  if (!isJobTask(spec.task)) {
+    container.output = followLogs(docker.engine, id, { ...logs, budget: spec.outputBytes });
+    whenAborted(signal, container.output.stop);
+  }
   if (info?.State.Running && at.forwards.length > 0 && docker.placement.nodeContainer !== undefined)
     await forward(task, container, info, () => void look());
   whenAborted(
@@ -136,7 +138,7 @@ async function follow(task: DockerTask, container: RunningContainer): Promise<St
       void look();
     }),
   );
-  void output.quiet.then(look);
+  void Promise.resolve(container.output?.quiet ?? container.jobOutput).then(look);
   // The group's network may have been lost during the start.
   if (group)
     whenAborted(group.lost.signal, () => {
@@ -217,18 +219,19 @@ async function end(task: DockerTask, container: RunningContainer, info: Containe
   const { forwarder, output, outOfMemory = false } = container;
   forwarder?.close();
   if (!info) return onEnd({ failure: 'Failed to get exit status of container: somebody else removed it' });
-  const { ExitCode: status, OOMKilled } = info.State;
+  const { ExitCode: status, OOMKilled, FinishedAt } = info.State;
+  // A job's client takes the task's end for the end of its output, so that is copied however long it takes.
+  const loss = isJobTask(spec.task) && findOutputLoss(await container.jobOutput, Date.parse(FinishedAt));
   const settle = async () => {
     const inTime = new AbortController();
-    // A job's client takes the task's end for the end of its output, so that is copied however long it takes.
-    if (isJobTask(spec.task)) await output?.finish();
-    else await Promise.race([output?.finish(), sleep(lastOutputMs, inTime.signal).catch(() => {})]);
+    await Promise.race([output?.finish(), sleep(lastOutputMs, inTime.signal).catch(() => {})]);
     inTime.abort();
     if (!life.signal.aborted) docker.retire(info);
   };
   const settled = settle();
   const how = (isDockers(spec.task) ? undefined : endBySignal(status)) ?? { status };
-  onEnd({ how, outOfMemory: (status === 137 || !isDockers(spec.task)) && (OOMKilled || outOfMemory), settled });
+  if (loss && status === 0) onEnd({ failure: `${lostOutputPrefix}${loss}`, settled });
+  else onEnd({ how, outOfMemory: (status === 137 || !isDockers(spec.task)) && (OOMKilled || outOfMemory), settled });
   await settled;
 }
 

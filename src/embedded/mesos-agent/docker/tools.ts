@@ -9,6 +9,7 @@ import type { TaskSpec } from '../tasks/task-spec.ts';
 import type { ContainerInspect, Engine } from './engine.ts';
 import type { Forwarder } from './forward.ts';
 import type { Images } from './images.ts';
+import type { JobOutput } from './job-output.ts';
 import type { LogFollower, LogSizes } from './logs.ts';
 import type { TaskNetwork } from './network.ts';
 import type { Placement } from './placement.ts';
@@ -89,5 +90,7 @@ export interface RunningContainer {
   sizes: LogSizes;
   forwarder?: Forwarder;
   output?: LogFollower;
+  /** Replaces `output` for a job that this agent has started. */
+  jobOutput?: Promise<JobOutput>;
   outOfMemory?: boolean;
 }

@@ -1,0 +1,49 @@
+/**
+ * Copies a job's output from its container's own streams. Docker's log replaces bytes that aren't UTF-8, and drops its
+ * end on a busy machine. Sources: daemon/monitor.go, container/monitor.go and pkg/ioutils/bytespipe.go of Moby.
+ */
+import { appendFileSync } from 'node:fs';
+import { createDemultiplexer } from '../../../protocols/docker-output.ts';
+import { messageOf } from '../../../support/errors.ts';
+import { outputNames } from '../sandbox/trim.ts';
+import { withFiles } from './logs.ts';
+
+/** How the copy has ended. Times are milliseconds since 1970, on the engine's machine. */
+export type JobOutput = { failure: string } | { endedAt: number; tailAt: number };
+
+/** After a container's exit, the engine waits this long for a reader to make room for the rest of the output. */
+const drainMs = 2000;
+/** The engine buffers 1 MB for a reader, so two of these steps are always a part of a full buffer. */
+const stepBytes = 250_000;
+
+/** Appends the streams of an attached container to the sandbox's files until they end. It never rejects. */
+export async function copyJobOutput(source: AsyncIterable<Buffer>, sandbox: string): Promise<JobOutput> {
+  const split = createDemultiplexer(false);
+  let [tailAt, stepAt, bytes] = [0, 0, 0];
+  try {
+    await withFiles(sandbox, async (files) => {
+      for await (const chunk of source) {
+        const output = split(chunk);
+        // A synchronous write can't overlap with the trimming of the file.
+        for (const name of outputNames) appendFileSync(files[name].fd, Buffer.concat(output[name]));
+        bytes += chunk.length;
+        if (bytes >= stepBytes) [tailAt, stepAt, bytes] = [stepAt, Date.now(), 0];
+      }
+    });
+    return { endedAt: Date.now(), tailAt };
+  } catch (error) {
+    return { failure: messageOf(error) };
+  }
+}
+
+/**
+ * Says why a job's output may be incomplete, since the engine doesn't report what it drops.
+ * @param output undefined if an earlier agent started the container
+ */
+export function findOutputLoss(output: JobOutput | undefined, exitedAt: number): string | undefined {
+  if (!output) return 'the agent was restarted';
+  if ('failure' in output) return output.failure;
+  if (output.endedAt < exitedAt - drainMs) return 'Docker closed the connection to the container';
+  if (output.tailAt > exitedAt + drainMs) return 'Docker may have dropped its end, since the machine was too busy';
+  return undefined;
+}
