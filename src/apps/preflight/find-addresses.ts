@@ -14,13 +14,16 @@ const discoveryName = /\.(marathon(\.slave)?\.mesos|thisdcos\.directory|service(
 const domainName = /^[a-z0-9][\w.-]*\.[a-z]{2,}$/;
 const addressVariable = /(?<=^|[_.])(HOSTS?|HOSTNAME|SERVERS?|ADDR|ADDRESS(ES)?|ENDPOINTS?|BROKERS?)$/i;
 /** These variables hold what looks like an address, but the app doesn't connect to it. */
-const otherVariable = /VERSION|VIRTUAL_HOST|ALLOW|BIND|LISTEN|NO_PROXY|MASK|(PASSWORD|SECRET|TOKEN|KEY)$/i;
+const otherVariable = /VERSION|VIRTUAL_HOST|ALLOW|BIND|LISTEN|NO_PROXY|MASK/i;
+/** The names of variables and options whose values must be neither printed nor copied. */
+export const secretName = /(PASS(WORD|WD|PHRASE)?|PWD?|SECRET|TOKEN|KEY|CREDENTIALS?|AUTH|PIN)$/i;
 const longestName = 253;
 
 /** Finds the addresses in a variable. `DB_PORT` supplies the port for `DB_HOST`. */
 export function findAddressesInVariable(name: string, env: Readonly<Record<string, unknown>>): Address[] {
   const value = env[name];
   if (typeof value !== 'string' || otherVariable.test(name)) return [];
+  if (secretName.test(name) && !value.includes('://')) return [];
   if (!addressVariable.test(name)) return findAddresses(value);
   const port = Number(env[name.replace(addressVariable, 'PORT')] ?? env[name.replace(addressVariable, 'port')]);
   return findAddresses(value, true).map((address) => ({ ...address, port: address.port ?? (port || undefined) }));
@@ -28,7 +31,11 @@ export function findAddressesInVariable(name: string, env: Readonly<Record<strin
 
 /** Finds the addresses in a text. @param expectsHost whether a single word is likely to be a host name */
 export function findAddresses(text: string, expectsHost = false): Address[] {
-  return text.split(/[\s"'`;|&<>()[\]=,]+/).flatMap((word) => parseAddress(word, expectsHost) ?? []);
+  // Credentials are removed first, since they may contain the characters that separate words.
+  const words = text.replace(/:\/\/[^\s/]*@/g, '://').split(/[\s"'`;|&<>()[\]=,]+/);
+  const isSecret = (word: string, i: number) =>
+    !word.includes('/') && !discoveryName.test(word.split(':')[0]!) && secretName.test(words[i - 1] ?? '');
+  return words.flatMap((word, i) => (isSecret(word, i) ? [] : (parseAddress(word, expectsHost) ?? [])));
 }
 
 function parseAddress(word: string, expectsHost: boolean): Address | undefined {

@@ -3,6 +3,7 @@ import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { valueAt } from '../../support/value-at.ts';
 import { fitTypes } from '../definitions/fit-types.ts';
 import type { Json } from '../definitions/map-strings.ts';
+import { secretName } from './find-addresses.ts';
 import { itemPath } from './findings.ts';
 import type { PatchEdits, Workload } from './types.ts';
 
@@ -95,7 +96,7 @@ function repairTypes(app: Written): Repair[] {
     const isConvertible = wanted === 'string' ? value !== null : /^(\d+(\.\d+)?|true|false)$/.test(String(value));
     const converted = isConvertible && (wanted === 'string' ? String(value) : JSON.parse(String(value)));
     // A password must not be copied into devcluster.yml, even if it is a number.
-    const isExcluded = /^(healthChecks|cmd|args)\b|\.image$|PASS|SECRET|TOKEN|KEY$|PIN$/i.test(field);
+    const isExcluded = /^(healthChecks|cmd|args)\b|\.image$|PASS|SECRET|TOKEN/i.test(field) || secretName.test(field);
     if (isConvertible && typeof converted === wanted && !isExcluded)
       repairs.push({ field, problem: `Marathon 1.11 needs a ${wanted} here`, edits: { set: { [field]: converted } } });
     return value;

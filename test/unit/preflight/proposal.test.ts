@@ -174,7 +174,19 @@ it('names secrets and networks, and copies no value', () => {
     secrets: { 'shop/api-token': { env: 'SHOP_API_TOKEN' } },
     network: { dockerNetworks: ['backend'] },
   });
-  expect(textFor([app({ env: { DB_PASSWORD: 123_456 } })])).not.toContain('123456');
+  expect(textFor([app({ env: { DB_PASSWORD: 123_456, DBPW: 123_456 } })])).not.toContain('123456');
+});
+
+it.each([
+  { env: { API: 'https://s3cret=@db.example.com' } },
+  { env: { DB: 'jdbc:mysql://db.example.com/shop?password=s3cret.io:12' } },
+  { env: { DB_PWD: 's3cret.io:99', PROXY_PASS: 'http://db.example.com' } },
+  { env: { CREDENTIALS: 's3cret.doe:4711', DB_HOST: 'db.example.com' } },
+  { cmd: 'serve --password s3cret.io:99 db.example.com:5432' },
+])('copies the host but no credentials from %j', (fields) => {
+  const text = textFor([app(fields)]);
+  expect(text).not.toMatch(/s3cret/);
+  expect(text).toContain('db.example.com');
 });
 
 it('names what gives an app access to this machine', () => {
