@@ -1,5 +1,8 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
 import { isIPv4 } from 'node:net';
+import { type PortName, standardPorts } from '../../protocols/components.ts';
+import { parseAliasTarget } from '../../protocols/extra-names.ts';
+import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
@@ -14,10 +17,11 @@ interface Directory {
   config: LocalCluster['config'];
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
+  aliases: ReadonlyMap<string, string>;
   tasks: ReadonlyMap<string, Workload>;
   vipHosts: ReadonlySet<string>;
   virtualHosts: ReadonlySet<string>;
-  findService: (name: string) => string | undefined;
+  findService: (name: string) => Workload | undefined;
 }
 
 type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample'> & { remedy?: string };
@@ -34,7 +38,8 @@ export function checkAddresses(
   const nodes = (plan?.nodes ?? []).flatMap(({ name, site }) => [name, site.address]);
   const directory: Directory = {
     config,
-    served: new Set([...services, ...nodes, ...Object.keys(aliases).map((name) => name.toLowerCase())]),
+    served: new Set([...services, ...nodes]),
+    aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
     tasks: indexTaskNames(all),
     vipHosts: new Set(vips.map(({ host }) => host).filter((host) => host.endsWith(dcosDomain))),
     virtualHosts: new Set(all.flatMap(servicesOf).flatMap(({ virtualHosts }) => virtualHosts)),
@@ -79,27 +84,65 @@ const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docke
 
 const dcosTaskName = /^([^.]+)\.marathon\.(?:autoip|agentip|containerip)\.dcos\.thisdcos\.directory$/;
 
+const balancerName = /^marathon-lb(-internal)?$/;
+
 interface Use {
   workload: Workload;
   field: string;
 }
 
 function judgeAddress(address: Address, use: Use, directory: Directory): Verdict | undefined {
-  const { host, isCertain } = address;
+  const { host } = address;
   const { config, tasks } = directory;
-  if (localHost.test(host) || directory.served.has(host)) return undefined;
+  const aliasTarget = directory.aliases.get(host);
+  if (aliasTarget !== undefined) return judgeAlias(host, aliasTarget, directory);
+  if (directory.served.has(host)) return judgeClusterPort(address, config);
+  if (localHost.test(host)) return undefined;
   if (host.endsWith(`.${config.network.domain}`)) return judgeMesosName(address, use, directory);
-  if (directory.vipHosts.has(host) || tasks.has(dcosTaskName.exec(host)?.[1] ?? '') || /^zk-\d\.zk$/.test(host))
+  const taskName = dcosTaskName.exec(host)?.[1] ?? '';
+  const isBalancer = balancerName.test(taskName) && !tasks.has(taskName);
+  if (isBalancer && !config.loadBalancer) return { problem: `nothing serves ${host}`, fix: balancerSetting };
+  if (directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host))
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
+  return judgeForeignName(address, use, directory);
+}
+
+/** Judges a host that only an alias can bring into the cluster. */
+function judgeForeignName({ host, port, isCertain }: Address, use: Use, directory: Directory): Verdict | undefined {
   const leadsOut = `${host} leads out of the cluster, perhaps to production`;
   if (directory.virtualHosts.has(host)) return { problem: leadsOut, fix: alias(host, balancerId) };
   const serviceName = serviceNameIn(host);
   if (serviceName === undefined) return redirectByHand(host, leadsOut, use);
+  const problem = `nothing serves ${host}`;
   const target = directory.findService(serviceName);
-  if (target !== undefined) return { problem: `nothing serves ${host}`, fix: alias(host, target) };
+  if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
+  if (serviceName.startsWith('marathon-lb')) return { problem, fix: alias(host, balancerId) };
   // In a named network, Docker resolves the short names of other containers, such as those of a Compose project.
   const mayBeContainer = !host.includes('.') && use.workload.spec.networks.some(({ mode }) => mode === 'container');
-  return isCertain && !mayBeContainer ? redirectByHand(host, `nothing serves ${host}`, use) : undefined;
+  return isCertain && !mayBeContainer ? redirectByHand(host, problem, use) : undefined;
+}
+
+function judgeAlias(host: string, target: string, { config, tasks }: Directory): Verdict | undefined {
+  const parsed = parseAliasTarget(target, config.network.domain);
+  const names = 'ids' in parsed ? parsed.ids.map(hostnameOf) : [];
+  if (names.length === 0 || names.some((name) => tasks.has(name) || isDeployedLater(name, config))) return undefined;
+  const problem = `${host} is an alias of ${target}, which isn't deployed`;
+  if (!names.some((name) => balancerName.test(name)))
+    return { problem, remedy: 'Deploy it, or correct `network.aliases` in devcluster.yml.' };
+  return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
+}
+
+/** Finds a call to the standard port of a server that has made way for an app's fixed port. */
+function judgeClusterPort({ host, port }: Address, { ports, network }: LocalCluster['config']): Verdict | undefined {
+  const [name, moved] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
+  if (!moved || moved === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.')) return undefined;
+  if (!network.fixedPorts.includes(port ?? 0)) return undefined;
+  return { problem: `the cluster's ${name} has moved from port ${port} to ${moved}` };
+}
+
+/** The samples and the catalog's entries are deployed after the check. */
+function isDeployedLater(name: string, { samples, catalog }: LocalCluster['config']): boolean {
+  return /[.-]samples$/.test(name) ? Boolean(samples) : /[.-]catalog$/.test(name) && catalog.length > 0;
 }
 
 /** The part of a name for service discovery that names the service; undefined for other hosts. */
@@ -117,20 +160,27 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
   const target = tasks.get(name);
   const problem = `nothing serves ${host}`;
   if (!target) {
-    if (/^marathon-lb(-internal)?$/.test(name))
-      return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
-    // The samples and the catalog's entries are deployed after the check.
-    if (/[.-]samples$/.test(name) ? config.samples : /[.-]catalog$/.test(name) && config.catalog.length > 0)
-      return undefined;
+    if (balancerName.test(name)) return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
+    if (/^marathon-?lb/.test(name)) return { problem, fix: alias(host, balancerId) };
+    if (isDeployedLater(name, config)) return undefined;
     return redirectByHand(host, `no app that is deployed has the name ${host}`, use);
   }
+  const owner = viaAgent ? undefined : findPortOwner(target, port, directory);
+  if (owner === undefined) return undefined;
+  const location = owner === balancerId ? 'the load balancer' : 'its node';
+  return {
+    problem: `${host} leads to the task itself, but ${port} is its port on ${location}`,
+    fix: alias(host, owner),
+  };
+}
+
+/** The target for an alias if the port is an app's service port or host port, and not that of its tasks. */
+function findPortOwner(target: Workload, port: number | undefined, { config }: Directory): string | undefined {
   const ports = listLabelledPorts(target.spec);
-  if (port === undefined || viaAgent || ports.some(({ taskPort }) => taskPort === port)) return undefined;
-  const mismatch = `${host} leads to the task itself, but ${port} is its port on`;
-  if (servicesOf(target).some((service) => service.port === port))
-    return { problem: `${mismatch} the load balancer`, fix: alias(host, balancerId) };
-  if (!ports.some(({ hostPort }) => hostPort === port)) return undefined;
-  return { problem: `${mismatch} its node`, fix: alias(host, `${name}.marathon.slave.${config.network.domain}`) };
+  if (port === undefined || ports.some(({ taskPort }) => taskPort === port)) return undefined;
+  if (servicesOf(target).some((service) => service.port === port)) return balancerId;
+  const nodesName = `${hostnameOf(target.id)}.marathon.slave.${config.network.domain}`;
+  return ports.some(({ hostPort }) => hostPort === port) ? nodesName : undefined;
 }
 
 const alias = (host: string, target: string) => setting(['network', 'aliases', host], target);

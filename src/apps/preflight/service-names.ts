@@ -36,16 +36,16 @@ const nameSources: readonly ((workload: Workload) => string[])[] = [
 ];
 
 /** Returns a function that finds the app that a service's name stands for, unless several are equally likely. */
-export function createServiceFinder(workloads: readonly Workload[]): (name: string) => string | undefined {
+export function createServiceFinder(workloads: readonly Workload[]): (name: string) => Workload | undefined {
   const indexes = nameSources.map((listNames) => {
-    const index = new Map<string, Set<string>>();
+    const index = new Map<string, Set<Workload>>();
     for (const workload of workloads)
-      for (const name of listNames(workload)) index.set(name, (index.get(name) ?? new Set<string>()).add(workload.id));
+      for (const name of listNames(workload)) index.set(name, (index.get(name) ?? new Set<Workload>()).add(workload));
     return index;
   });
   const find = (name: string) => {
-    const ids = indexes.map((index) => index.get(name)).find((found) => found !== undefined);
-    return ids?.size === 1 ? [...ids][0] : undefined;
+    const apps = indexes.map((index) => index.get(name)).find((found) => found !== undefined);
+    return apps?.size === 1 ? [...apps][0] : undefined;
   };
   // Consul's names may have a tag before them, and registrator appends the port if a container has several.
   return (name) => find(name) ?? find(name.replace(/^.*\./, '')) ?? find(name.replace(/^.*\.|-\d+$/g, ''));

@@ -124,6 +124,21 @@ it('names the setting once, with the ports of all apps and those that it has', (
 });
 
 describe('addresses', () => {
+  it('are reported if they are aliases of apps that nobody deploys', () => {
+    const aliases = { db: '/store', lb: '/marathon-lb', self: 'web' };
+    expect(summarize([app({ cmd: 'serve http://db http://lb http://self' })], { network: { aliases } })).toEqual([
+      "/web cmd: db is an alias of /store, which isn't deployed",
+      "/web cmd: lb is an alias of /marathon-lb, which isn't deployed",
+    ]);
+  });
+
+  it('are reported if their server has made way for an app', () => {
+    const config = { ports: { marathon: 18_080 }, network: { fixedPorts: [8080] } };
+    expect(summarize([app({ cmd: 'serve marathon.mesos:8080 http://leader.mesos:5050' })], config)).toEqual([
+      "/web cmd: the cluster's marathon has moved from port 8080 to 18080",
+    ]);
+  });
+
   it.each([
     ['jdbc:mysql://db.example.com:3306/main?user=a', ['db.example.com:3306']],
     ['mongodb://me:p@ss@a.example.com:1001,b.example.com:1002/db', ['a.example.com:1001', 'b.example.com:1002']],

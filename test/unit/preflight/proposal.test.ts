@@ -150,6 +150,21 @@ describe('names', () => {
     });
   });
 
+  it.each([
+    ['store.service.consul', 15_432, 'store.shop.marathon.slave.mesos'],
+    ['store.service.consul', 10_001, '/marathon-lb'],
+    ['store', 10_001, '/marathon-lb'],
+    ['store', 5432, '/shop/store'],
+    ['marathon-lb-external.marathon.mesos', 10_001, '/marathon-lb'],
+    ['marathon-lb.service.consul', 10_001, '/marathon-lb'],
+    ['marathon-lb.marathon.autoip.dcos.thisdcos.directory', 10_001, undefined],
+  ])('such as %s lead to what has the port %i', (host, port, target) => {
+    const called = store({ labels: { HAPROXY_GROUP: 'internal' } }, { hostPort: 15_432, servicePort: 10_001 });
+    const env = { DB: `pg://${host}:${port}` };
+    expect(aliasesFor(env, called)?.[host]).toBe(target);
+    expect(propose([app({ env }), called]).unsolved).toEqual([]);
+  });
+
   it('need the load balancer only for a VIP that changes the port', () => {
     const withVip = (port: number) => configFor([store({}, { labels: { VIP_0: `/store:${port}` } })]);
     expect(withVip(5432)).toEqual({ platform: 'dcos' });
