@@ -2,7 +2,6 @@
  * DC/OS' virtual IPs (VIPs): what the labels of ports declare, and how a cluster serves each of them. Source:
  * dcos_l4lb_mesos_poller.erl of dcos-net, and `domain_frag` of mesos_state.
  */
-import { standardPorts } from './components.ts';
 import { mangleDomain, rfc1123 } from './dns-labels.ts';
 import { usesHostNetwork } from './marathon/definition/normalize.ts';
 import type { PodDefinition } from './marathon/pods.ts';
@@ -60,8 +59,8 @@ const reasons = {
   PORT_TAKEN: "its port differs from the task's, and is in use on the nodes",
 } as const;
 
-/** The balancer shares the nodes' addresses with the cluster's servers, and has ports of its own. */
-const reservedPorts: readonly number[] = [...Object.values(standardPorts), 443, 9090, 9091];
+/** The balancer needs 443 for virtual hosts, and DNS can't move. The cluster's other servers can make way for a VIP. */
+const reservedPorts: readonly number[] = [53, 443];
 
 type DeclaredVip = Omit<Vip, 'route'>;
 

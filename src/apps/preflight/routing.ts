@@ -1,7 +1,8 @@
 /** Checks the labels by which production routes traffic to an app: those of marathon-lb, and DC/OS' VIPs. */
 import { listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
 import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
-import { listLabelledPorts, listVipLabels, planVips, type Vip } from '../../protocols/vips.ts';
+import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../protocols/vips.ts';
+import { listFixedPorts } from './demand.ts';
 import { createFinding, setting } from './findings.ts';
 import { checkPortIsFree } from './host-ports.ts';
 import { dcosPlatform } from './roles.ts';
@@ -19,8 +20,18 @@ export function servicesOf(workload: Workload): Service[] {
 
 /** Plans the VIPs as if the load balancer ran, so that a finding can name the setting. */
 export function listVips(workloads: readonly Workload[]): Vip[] {
-  const takenPorts = workloads.flatMap(servicesOf).map(({ port }) => port);
   const ports = workloads.flatMap(({ spec }) => listLabelledPorts(spec));
+  const vipPorts = new Set(
+    ports.flatMap(({ owner, index, labels }) =>
+      listVipLabels(labels).map((label) => [owner, index, parseVip(label)?.port].join()),
+    ),
+  );
+  // A service port also serves a VIP with its number, if both lead to the same port of the same app.
+  const takenPorts = workloads
+    .flatMap(servicesOf)
+    .flatMap(({ appId, index, port, opensPort }) =>
+      opensPort && !vipPorts.has([appId, index, port].join()) ? port : [],
+    );
   return planVips(ports, { hasBalancer: true, takenPorts });
 }
 
@@ -33,7 +44,7 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
   return [
     ...(cluster.config.loadBalancer ? checkServedHere(workload, services, cluster) : [off]),
     ...services.flatMap(({ port, opensPort }) =>
-      opensPort ? checkPortIsFree(workload, { port, field: 'servicePort' }, cluster) : [],
+      opensPort ? checkBalancerPort(workload, { port, field: 'servicePort' }, cluster) : [],
     ),
     ...listUnsupportedLabels(workload.spec.labels).map(({ label, reason }) =>
       createFinding(workload, {
@@ -44,6 +55,16 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
       }),
     ),
   ];
+}
+
+/** Finds a port that the load balancer needs but can't open. */
+function checkBalancerPort(workload: Workload, use: { port: number; field: string }, cluster: LocalCluster): Finding[] {
+  if (cluster.plan?.runtime !== 'process' || !cluster.config.network.fixedPorts.includes(use.port))
+    return checkPortIsFree(workload, use, cluster);
+  if (listFixedPorts(workload).some(({ port }) => port === use.port)) return [];
+  const problem = `with local processes, the load balancer leaves port ${use.port} to apps that name it as a host port`;
+  const remedy = `If none does, take ${use.port} out of \`network.fixedPorts\`. Otherwise use a cluster in Docker.`;
+  return [createFinding(workload, { kind: 'balancer', field: use.field, problem, remedy })];
 }
 
 /** Finds what the load balancer can't serve with local processes, or where Docker publishes ports. */
@@ -74,7 +95,8 @@ export function checkForeignDns(workload: Workload): Finding[] {
   return [createFinding(workload, { kind: 'address', field: 'labels', problem, fix })];
 }
 
-export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], { config }: LocalCluster): Finding[] {
+export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], cluster: LocalCluster): Finding[] {
+  const { config } = cluster;
   const byId = new Map(workloads.map((workload) => [workload.spec.id, workload]));
   return vips.flatMap(({ host, port, route, backends }) =>
     backends.flatMap(({ owner, index }) => {
@@ -95,7 +117,9 @@ export function checkVips(workloads: readonly Workload[], vips: readonly Vip[], 
         ...(config.platform === 'dcos' ? [] : [dcosPlatform]),
         ...(needsBalancer ? [balancerSetting] : []),
       ];
-      return fixes.map((fix) => createFinding(workload, { ...details, fix }));
+      const taken =
+        route.via === 'balancer' ? checkBalancerPort(workload, { port, field: details.field }, cluster) : [];
+      return [...fixes.map((fix) => createFinding(workload, { ...details, fix })), ...taken];
     }),
   );
 }

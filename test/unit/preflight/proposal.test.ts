@@ -171,6 +171,15 @@ describe('names', () => {
     expect(withVip(6000)).toEqual({ platform: 'dcos', loadBalancer: true });
   });
 
+  it("of VIPs get their ports, even Marathon's, the balancer's own, and the app's service port", () => {
+    const configAt = (port: number, fields = {}) =>
+      configFor([store(fields, { servicePort: 10_001, labels: { VIP_0: `/store:${port}` } })]);
+    const served = { platform: 'dcos', loadBalancer: true };
+    expect(configAt(8080)).toEqual({ ...served, ports: { marathon: 18_080 }, network: { fixedPorts: [8080] } });
+    expect(configAt(9090)).toEqual(served);
+    expect(configAt(10_001, { labels: { HAPROXY_GROUP: 'internal' } })).toEqual(served);
+  });
+
   it('that no tool can infer are examples, which are valid without their comment signs', () => {
     const text = textFor([app({ env: { A: 'http://10.1.2.3/', B: 'broker.kafka.l4lb.thisdcos.directory:9092' } })]);
     expect(parse(text)).toBeNull();

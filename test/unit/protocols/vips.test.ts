@@ -70,8 +70,8 @@ describe('the route of a VIP', () => {
   });
 
   it("keeps a name's direct port if the balancer would serve no more", () => {
-    const app = bridgeApp('/a', ['a:8080', 8080], ['a:7001', 80]);
-    expect(routesOf([app])).toEqual(['a:8080 dns task', 'a:7001 none PORT_TAKEN']);
+    const app = bridgeApp('/a', ['a:443', 443], ['a:7001', 80]);
+    expect(routesOf([app])).toEqual(['a:443 dns task', 'a:7001 none PORT_TAKEN']);
   });
 
   it('may share port 80, where the balancer routes by name', () => {
@@ -82,7 +82,7 @@ describe('the route of a VIP', () => {
   it("says why a VIP isn't served", () => {
     const apps = [
       bridgeApp('/a', ['a:7000', 80], ['1.2.3.4:80', 80], ['oops', 80], ['u:7001', 53, { protocol: 'udp' }]),
-      bridgeApp('/b', ['b:7000', 80], ['c:8080', 80], ['d:10000', 80]),
+      bridgeApp('/b', ['b:7000', 80], ['c:443', 80], ['d:10000', 80]),
     ];
     expect(routesOf(apps, { hasBalancer: true, takenPorts: [10000] })).toEqual([
       'a:7000 none PORT_SHARED',
@@ -90,7 +90,7 @@ describe('the route of a VIP', () => {
       'oops:0 none INVALID_LABEL',
       'u:7001 none UDP',
       'b:7000 none PORT_SHARED',
-      'c:8080 none PORT_TAKEN',
+      'c:443 none PORT_TAKEN',
       'd:10000 none PORT_TAKEN',
     ]);
   });
