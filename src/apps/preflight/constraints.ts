@@ -2,7 +2,8 @@ import { acceptsValue } from '../../protocols/marathon/constraint-values.ts';
 import { findPatternProblem } from '../../protocols/marathon/patterns/match.ts';
 import type { Constraint } from '../../protocols/marathon/types.ts';
 import { attributeFault } from '../../protocols/mesos/attributes.ts';
-import { limitInstances } from './demand.ts';
+import { groupBy } from '../../support/group-by.ts';
+import { limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, itemPath, patch } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
 import { guessMatches } from './sample-values.ts';
@@ -40,6 +41,36 @@ export function checkConstraints(
     );
   }
   return { findings, eligible };
+}
+
+/**
+ * Finds constraints that leave an app too few nodes for its fixed port, also because other apps with that port may be
+ * placed there first.
+ * @param eligible the nodes that satisfy the constraints of each app
+ */
+export function checkConfinedPorts(
+  eligible: ReadonlyMap<Workload, readonly AgentNode[]>,
+  nodeCount: number,
+): Finding[] {
+  const claims = [...eligible].flatMap(([workload, nodes]) =>
+    listFixedPorts(workload).map(({ port }) => ({ workload, nodes, port })),
+  );
+  const byPort = groupBy(claims, ({ port }) => port);
+  return claims.flatMap(({ workload, nodes, port }) => {
+    if (nodes.length === nodeCount) return [];
+    const rivals = (byPort.get(port) ?? []).filter((other) => other.nodes.some((node) => nodes.includes(node)));
+    const total = rivals.reduce((sum, other) => sum + other.workload.spec.instances, 0);
+    const constraint = workload.spec.constraints.find(
+      ([, operator, value]) => value && /LIKE|IS|CLUSTER/.test(operator),
+    );
+    if (total <= nodes.length || !constraint) return [];
+    const field = pathOf(workload, constraint);
+    const problem = `its constraints leave ${nodes.length} of the nodes, where ${total} instances may need the host port ${port}`;
+    const blocks = workload.spec.instances > nodes.length && ({ blocks: 'placement' } as const);
+    return [
+      createFinding(workload, { kind: 'constraint', field, problem, fix: patch({ remove: [field] }), ...blocks }),
+    ];
+  });
 }
 
 /** Finds regular expressions that don't mean here what they mean to upstream Marathon, which uses Java's. */

@@ -1,6 +1,8 @@
 import { presentIn } from '../../config/present.ts';
 import { portsOf, standardPorts } from '../../protocols/components.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
+import { listServices } from '../../protocols/marathon-lb/services.ts';
 import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
@@ -29,10 +31,20 @@ export function checkHostPorts(
   const taken = [...claims, ...workloads.flatMap(listUndeclaredPorts)].flatMap(({ workload, ...claim }) =>
     checkPortIsFree(workload, claim, cluster),
   );
-  return [...unoffered, ...taken, ...shareNodes(claims, nodes.filter((node) => node.hasFixedPorts).length)];
+  const nodeCount = nodes.filter((node) => node.hasFixedPorts).length;
+  const routed = cluster.config.loadBalancer ? workloads.flatMap(listBalancerPorts) : [];
+  return [...unoffered, ...taken, ...shareNodes(claims, nodeCount, new Set(routed))];
 }
 
 type Claim = FixedPort & { workload: Workload };
+
+/** The ports on which only the load balancer can serve an app's virtual hosts. */
+function listBalancerPorts(workload: Workload): number[] {
+  const app = appOf(workload);
+  if (!app || !listServices(app).some(({ virtualHosts }) => virtualHosts.length > 0)) return [];
+  const own = listFixedPorts(workload).map(({ port }) => port);
+  return [balancerPorts.http, balancerPorts.https].filter((port) => !own.includes(port));
+}
 
 /** On the host network, a health check's `port` shows where an app listens without having asked Mesos. */
 function listUndeclaredPorts(workload: Workload): Omit<Claim, 'release'>[] {
@@ -60,22 +72,27 @@ export function checkPortIsFree(
   return [move, keepFree].map((fix) => createFinding(workload, { ...details, fix, remedy }));
 }
 
-/** Each node has a port once. Every app that names it gets one node, and the remaining nodes go to the first apps. */
-function shareNodes(claims: readonly Claim[], nodeCount: number): Finding[] {
+/**
+ * Each node has a port once. Every app that names it gets one node, and so does the load balancer if it needs the port.
+ * The remaining nodes go to the first apps.
+ */
+function shareNodes(claims: readonly Claim[], nodeCount: number, routed: ReadonlySet<number>): Finding[] {
   const byPort = new Map<number, Claim[]>();
   for (const claim of claims) byPort.get(claim.port)?.push(claim) ?? byPort.set(claim.port, [claim]);
   const reported = new Set<Workload>();
   return [...byPort].flatMap(([port, rivals]) => {
     const total = rivals.reduce((sum, { workload }) => sum + workload.spec.instances, 0);
-    const problem = `${total} instances need the host port ${port}, but the cluster has it only ${nodeCount} times`;
-    let spare = Math.max(0, nodeCount - rivals.length);
+    const others = routed.has(port) ? ' and the load balancer' : '';
+    const blocks = total > nodeCount && ({ blocks: 'placement' } as const);
+    const problem = `${total} instances${others} need the host port ${port}, but the cluster has it only ${nodeCount} times`;
+    let spare = Math.max(0, nodeCount - rivals.length - Number(routed.has(port)));
     return rivals.flatMap(({ workload, field, release }, i) => {
       const share = i < nodeCount ? Math.min(workload.spec.instances, 1 + spare) : 0;
       spare -= Math.max(0, share - 1);
       if (share === workload.spec.instances || (share > 0 && reported.has(workload))) return [];
       reported.add(workload);
       const fix = patch(share === 0 ? release : limitInstances(workload, share));
-      return [createFinding(workload, { kind: 'port', field, problem, fix, blocks: 'placement' })];
+      return [createFinding(workload, { kind: 'port', field, problem, fix, ...blocks })];
     });
   });
 }

@@ -1,7 +1,7 @@
 import { checkAddresses } from './addresses.ts';
-import { checkConstraints, checkPatterns } from './constraints.ts';
+import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
-import { isOverridden, listAgentNodes } from './nodes.ts';
+import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
 import { checkDockerParameters, checkPlaceholders, checkPrerequisites } from './prerequisites.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
@@ -50,12 +50,15 @@ function checkPlacement(workloads: readonly Workload[], cluster: LocalCluster): 
   const knowsFields = !isOverridden(cluster.config, 'mesos-agent', 'attributes', 'hostname', 'domain');
   const knowsResources = !isOverridden(cluster.config, 'mesos-agent', 'resources');
   const findings: Finding[] = [];
+  const eligible = new Map<Workload, readonly AgentNode[]>();
   const fitting = workloads.filter((workload) => {
     const constraints = knowsFields ? checkConstraints(workload, nodes) : { findings: [], eligible: nodes };
     const shortages = knowsResources ? [...checkNodeSize(workload, constraints.eligible), ...checkDisks(workload)] : [];
+    if (constraints.findings.length === 0) eligible.set(workload, constraints.eligible);
     findings.push(...constraints.findings, ...shortages);
     return shortages.length === 0;
   });
+  findings.push(...checkConfinedPorts(eligible, nodes.length));
   if (!knowsResources) return findings;
   return [...findings, ...checkClusterSize(fitting, nodes), ...checkHostPorts(workloads, cluster, nodes)];
 }

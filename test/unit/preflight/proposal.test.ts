@@ -88,6 +88,27 @@ describe('patches', () => {
     ]);
   });
 
+  it('leave port 80 of one node to the load balancer, if another app has a virtual host', () => {
+    const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' };
+    const apps = [onPort(80, { instances: 3 }), onPort(0, { id: '/shop', labels })];
+    expect(configFor(apps).patches).toMatchObject([{ app: '/web', set: { instances: 2 } }]);
+    expect(check(apps, { loadBalancer: true, network: { fixedPorts: [80] } }).map(({ blocks }) => blocks)).toEqual([
+      undefined,
+    ]);
+    expect(configFor([onPort(80, { instances: 3, labels })]).patches).toBeUndefined();
+  });
+
+  it('free an app from a constraint that leaves too few nodes for its fixed port', () => {
+    const inTier = (id: string, tier: string, port: number, instances = 1) =>
+      onPort(port, { id, instances, constraints: [['tier', 'CLUSTER', tier]] });
+    const freed = (app: unknown) => [{ app, remove: ['constraints[tier:CLUSTER]'] }];
+    expect(configFor([inTier('/a', 'a', 80, 3), inTier('/b', 'b', 81)]).patches).toEqual(freed('/a'));
+    expect(configFor([inTier('/a', 'a', 80), inTier('/b', 'b', 81), inTier('/c', 'b', 81)]).patches).toEqual(
+      freed(['/b', '/c']),
+    );
+    expect(configFor([inTier('/a', 'a', 80, 2), inTier('/b', 'b', 80)]).patches).toBeUndefined();
+  });
+
   it('remove a registry login from all apps at once', () => {
     const apps = ['/a', '/b'].map((id) =>
       bridged({}, { id, fetch: [{ uri: 'https://files.example.com/docker.tar.gz' }] }),
