@@ -131,6 +131,8 @@ describe('patches', () => {
     },
     { container: volume({ external: { name: 'data', provider: 'dvdi' } }) },
     { gpus: 1 },
+    { constraints: [[]], killSelection: 'YoungestFirst' },
+    { container: { type: 'MESOS', docker: { image: 'web:1', network: 'HOST', portMappings: [] } } },
     { instances: 5, constraints: [['hostname', 'GROUP_BY', '5']] },
   ])('repair %j', (fields) => {
     expect(configFor([app(fields)]).patches).not.toHaveLength(0);
