@@ -136,7 +136,7 @@ function judgeAlias(host: string, target: string, { config, tasks }: Directory):
 function judgeClusterPort({ host, port }: Address, { ports, network }: LocalCluster['config']): Verdict | undefined {
   const [name, moved] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
   if (!moved || moved === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.')) return undefined;
-  if (!network.fixedPorts.includes(port ?? 0)) return undefined;
+  if (!network.fixedPorts?.includes(port ?? 0)) return undefined;
   return { problem: `the cluster's ${name} has moved from port ${port} to ${moved}` };
 }
 

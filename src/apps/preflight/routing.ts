@@ -59,7 +59,7 @@ export function checkBalancerLabels(workload: Workload, cluster: LocalCluster, h
 
 /** Finds a port that the load balancer needs but can't open. */
 function checkBalancerPort(workload: Workload, use: { port: number; field: string }, cluster: LocalCluster): Finding[] {
-  if (cluster.plan?.runtime !== 'process' || !cluster.config.network.fixedPorts.includes(use.port))
+  if (cluster.plan?.runtime !== 'process' || !cluster.config.network.fixedPorts?.includes(use.port))
     return checkPortIsFree(workload, use, cluster);
   if (listFixedPorts(workload).some(({ port }) => port === use.port)) return [];
   const problem = `with local processes, the load balancer leaves port ${use.port} to apps that name it as a host port`;
