@@ -21,7 +21,7 @@ export const setupCommands = [
       ...settingOptions('init'),
     ],
     details:
-      "On a terminal it asks for whatever no option sets; --yes replaces an existing file. With --from it asks nothing else, writes the settings and patches that the definitions need, and prints what it can't solve. If an existing file stays, it prints what to add.",
+      "On a terminal it asks for whatever no option sets; --yes replaces an existing file.\nWith --from it asks nothing else, and writes the settings and patches that the definitions need.\nIt prints what it can't solve. If an existing file stays, it prints what to add.",
     examples: [
       'devcluster init',
       'devcluster init --from marathon/',
