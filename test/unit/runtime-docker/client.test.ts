@@ -131,13 +131,16 @@ describe('a Docker engine', () => {
     });
   });
 
-  it('is waited for when it is slow, with a note', async () => {
+  it.each([
+    ['auto', 15],
+    ['docker', 60],
+  ] as const)('is waited for when it is slow, with a note (runtime: %s)', async (runtime, seconds) => {
     const noted = withResolvers<string>();
     await onSocket((request, response) => void noted.promise.then(() => engine(current)(request, response)));
     const progress = { ...silentProgress, note: noted.resolve };
-    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { progress });
+    const survey = await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { runtime, progress });
     expect(survey).toMatchObject({ available: true });
-    expect(await noted.promise).toBe('Docker is slow to answer; waiting up to 15 s');
+    expect(await noted.promise).toBe(`Docker is slow to answer; waiting up to ${seconds} s`);
   });
 
   it('is given up with a warning when it never answers', async () => {

@@ -77,7 +77,9 @@ async function waitForSurvey(
   interrupted: Promise<never>,
   options: SurveyOptions,
 ): Promise<EngineSurvey> {
-  const { runtime = 'auto', progress = silentProgress, timeoutMs = busyEngineMs } = options;
+  const { runtime = 'auto', progress = silentProgress } = options;
+  // A user who asks for Docker by name has no alternative to waiting.
+  const { timeoutMs = runtime === 'auto' ? busyEngineMs : 4 * busyEngineMs } = options;
   const limit = `${timeoutMs / 1000} s`;
   const notice = setTimeout(() => progress.note(`Docker is slow to answer; waiting up to ${limit}`), promptMs);
   try {
