@@ -135,6 +135,24 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await renewedLabels(await marathon.app('/failing'))).toBeUndefined();
   });
 
+  test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {
+    const { marathon, commit, deploy, run } = await project('/cancelled');
+    const healthChecks = [
+      { protocol: 'COMMAND', command: { value: 'sleep 0.5' }, intervalSeconds: 1, delaySeconds: 0 },
+    ];
+    await commit('good', { healthChecks, env: { WORD: 'one' } });
+    await deploy();
+    await commit('good', { healthChecks, env: { WORD: 'two' } });
+    await deploy();
+    await commit('good', { healthChecks, cmd: 'exit 3' });
+    expect(await failureOf(deploy({ rollback: true }))).toMatchObject({ code: 'ROLLED_BACK' });
+
+    // A target's client doesn't ask which versions have failed.
+    const local = createMarathonClient({ urls: [mesos.marathon.url] });
+    await run(await planRollback({ progress: silentProgress }, local, '/cancelled', undefined));
+    expect((await marathon.app('/cancelled')).env).toEqual({ WORD: 'one' });
+  });
+
   test('gets the right files from the first `deploy` after a rollback that started it from other ones', async () => {
     const { commit, deploy, follow, answers, taskIds, label } = await project('/restarted');
     const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };

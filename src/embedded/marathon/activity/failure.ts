@@ -30,7 +30,10 @@ export function failureOf(
   const longest = Math.max(0, ...crashes.map(({ upMs }) => upMs));
   const isLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= loopCrashes;
   const neededMs = isLoop ? Math.min(provenMs, Math.max(stayUpMs, 2 * longest)) : stayUpMs;
-  const instances = instancesOf(marathon, spec.id).filter(({ appVersion }) => appVersion >= version);
+  // A rollback gives its own, later version to the instances that it keeps. They say nothing about this one.
+  const instances = instancesOf(marathon, spec.id).filter(
+    ({ appVersion }) => appVersion >= version && appVersion <= spec.version,
+  );
   const running = instances.filter(({ condition }) => condition === 'Running');
   const isUp = (instance: Instance) => upMsOf(marathon, spec, instance) >= (crashes.length > 0 ? neededMs : 1);
   if (longest >= provenMs || running.some(isUp)) return undefined;
