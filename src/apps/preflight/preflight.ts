@@ -2,7 +2,7 @@ import { checkAddresses } from './addresses.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
-import { checkDockerParameters, checkPlaceholders, checkPrerequisites } from './prerequisites.ts';
+import { checkDockerParameters, checkLogDriver, checkPlaceholders, checkPrerequisites } from './prerequisites.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
 import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
@@ -31,6 +31,7 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
     ...checkPlacement(active, cluster),
     ...active.flatMap((workload) => checkPrerequisites(workload, missing)),
     ...(hasEmbeddedAgents ? active.flatMap(checkDockerParameters) : []),
+    ...active.flatMap(checkLogDriver),
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),

@@ -92,6 +92,22 @@ export function checkDockerParameters(workload: Workload): Finding[] {
   });
 }
 
+/** The log drivers that need nothing but Docker. */
+const localLogDrivers = ['json-file', 'local', 'none'];
+
+/** Finds a log driver that needs a log service. Docker can't start the container if it can't reach that service. */
+export function checkLogDriver(workload: Workload): Finding[] {
+  const parameters = appOf(workload)?.container?.docker?.parameters ?? [];
+  const driver = parameters.findLast(({ key }) => key === 'log-driver')?.value;
+  if (!driver || localLogDrivers.includes(driver)) return [];
+  const pathOf = (key: string) => itemPath('container.docker.parameters', `key=${key}`);
+  const field = pathOf('log-driver');
+  // Docker's default driver would reject the other driver's options.
+  const options = parameters.some(({ key }) => key === 'log-opt') ? [pathOf('log-opt')] : [];
+  const problem = `the log driver ${driver} sends the output out of the cluster, perhaps to production`;
+  return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field, ...options] }) })];
+}
+
 /** Finds placeholders that a deployment script would have replaced. Only the user knows their values. */
 export function checkPlaceholders(workload: Workload): Finding[] {
   const fields = [

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findAddresses, findAddressesInVariable } from '../../../src/apps/preflight/find-addresses.ts';
 import { formatFindings } from '../../../src/apps/preflight/findings.ts';
-import { app, bridged, check } from './check.ts';
+import { app, bridged, check, propose } from './check.ts';
 
 const summarize = (...args: Parameters<typeof check>) =>
   check(...args).map(({ app: id, field, problem }) => `${id} ${field}: ${problem}`);
@@ -81,6 +81,24 @@ it.each([
 it('reports a Docker parameter that the agent rejects', () => {
   const [finding] = check([bridged({ parameters: [{ key: 'restart', value: 'always' }] })]);
   expect(finding).toMatchObject({ field: 'container.docker.parameters[key=restart]', blocks: 'launch' });
+});
+
+it("removes a log driver that needs production's log service, with its options", () => {
+  const logging = (driver: string, ...options: string[]) =>
+    bridged({
+      parameters: [{ key: 'log-driver', value: driver }, ...options.map((value) => ({ key: 'log-opt', value }))],
+    });
+  const removed = (definition: object) =>
+    propose([definition]).solved.flatMap(({ fix }) => (fix?.type === 'patch' ? fix.edits.remove : []));
+  const [driver, options] = ['log-driver', 'log-opt'].map((key) => `container.docker.parameters[key=${key}]`);
+  const gelf = logging('gelf', 'gelf-address=udp://logs.example.com:12201', 'tag=web');
+
+  expect(summarize([gelf], { engine: 'mesos' })).toEqual([
+    `/web ${driver}: the log driver gelf sends the output out of the cluster, perhaps to production`,
+  ]);
+  expect([removed(gelf), propose([gelf]).unsolved]).toEqual([[driver, options], []]);
+  expect(removed(logging('fluentd'))).toEqual([driver]);
+  expect(check([logging('json-file', 'max-size=1m')])).toEqual([]);
 });
 
 it('reports all problems of an app that Marathon would reject', () => {
