@@ -24,7 +24,7 @@ export async function writeConfigFor(
     .filter(([key, value]) => value !== settings[key as 'runtime' | 'engine' | 'nodes'].default)
     .map(([key, value]) => `${key}: ${value}`);
   const lines = [
-    '# The cluster on which these definitions run unchanged. Nothing in this file reaches production.',
+    '# The cluster on which these definitions run unchanged. Its patches never apply to `--target`.',
     'version: 1',
     `name: ${formatInline(name)}`,
     `apps: ${formatInline(apps)}`,
@@ -37,6 +37,8 @@ export async function writeConfigFor(
   for (const field of new Set(removedFiles))
     context.progress.note(`A patch removes ${field}, which nodes can't fetch.`);
   for (const paragraph of formatFindings(proposal.unsolved)) context.progress.warn(paragraph);
+  if (proposal.unsolved.some(({ isExample }) => isExample))
+    context.progress.note('devcluster.yml has commented examples of these additions. Uncomment and complete them.');
   const variables = proposal.solved.flatMap(({ kind, fix }) =>
     kind === 'secret' && fix?.type === 'setting' ? Object.values(fix.value as object) : [],
   );

@@ -17,6 +17,7 @@ export async function runProductionExample(workplace: Workplace): Promise<void> 
   const init = await workplace.run('init', '--from', 'marathon');
   expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
   expect(init.stderr).toContain('mail.example.com leads out of the cluster, perhaps to production');
+  expect(init.stderr).toContain('devcluster.yml has commented examples');
   await workplace.json('up');
   const apps = await workplace.query<{ id: string; instances: number; tasksHealthy: number }[]>('apps');
   expect(apps.map(({ id, instances, tasksHealthy }) => `${id} ${tasksHealthy}/${instances}`).sort()).toEqual([

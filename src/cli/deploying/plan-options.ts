@@ -24,6 +24,6 @@ export function definitionPaths(context: CommandContext<object, { file: string[]
   if (paths.length > 0) return paths;
   for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
   throw new DevclusterError('usage', 'NO_DEFINITIONS', 'There is no marathon.json (.yml, .yaml) in this folder', {
-    hint: 'Write one, or name the file: devcluster deploy my-app.json',
+    hint: 'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. `devcluster up` deploys the `apps` of devcluster.yml.',
   });
 }

@@ -28,7 +28,7 @@ export async function patchFiles(
   const patched = files.map(patch);
   const source = local.file === undefined ? 'the configuration' : relative(context.cwd, local.file);
   if (usage.size > 0)
-    context.progress.note(`with ${usage.size} ${usage.size === 1 ? 'patch' : 'patches'} of ${source}`);
+    context.progress.note(`Applying ${usage.size} ${usage.size === 1 ? 'patch' : 'patches'} from ${source}`);
   // The project's other files are read only as long as something is unused, and their mistakes don't matter here.
   const findUnused = () => describeUnusedPatches(patches, usage);
   for (const path of findUnused().length > 0 ? await listProjectFiles(context, files, local) : []) {
