@@ -28,12 +28,14 @@ export function checkHostPorts(
     const problem = `no node offers the host port ${port}`;
     return createFinding(workload, { kind: 'port', field, problem, fix, remedy, blocks: 'placement' });
   });
-  const taken = [...claims, ...workloads.flatMap(listUndeclaredPorts)].flatMap(({ workload, ...claim }) =>
+  const undeclared = workloads.flatMap(listUndeclaredPorts);
+  const contested = cluster.config.loadBalancer ? undeclared.flatMap(checkBalancerYields) : [];
+  const taken = [...claims, ...undeclared].flatMap(({ workload, ...claim }) =>
     checkPortIsFree(workload, claim, cluster),
   );
   const nodeCount = nodes.filter((node) => node.hasFixedPorts).length;
   const routed = cluster.config.loadBalancer ? workloads.flatMap(listBalancerPorts) : [];
-  return [...unoffered, ...taken, ...shareNodes(claims, nodeCount, new Set(routed))];
+  return [...unoffered, ...taken, ...contested, ...shareNodes(claims, nodeCount, new Set(routed))];
 }
 
 type Claim = FixedPort & { workload: Workload };
@@ -46,10 +48,32 @@ function listBalancerPorts(workload: Workload): number[] {
   return [balancerPorts.http, balancerPorts.https].filter((port) => !own.includes(port));
 }
 
-/** On the host network, a health check's `port` shows where an app listens without having asked Mesos. */
+/**
+ * Lists where an app on the host network listens without having asked Mesos: at a health check's `port`, and at a service
+ * port that its command repeats.
+ */
 function listUndeclaredPorts(workload: Workload): Omit<Claim, 'release'>[] {
-  const checks = usesHostNetwork(workload.spec) ? (appOf(workload)?.healthChecks ?? []) : [];
-  return checks.flatMap(({ port }, i) => (port ? [{ workload, port, field: `healthChecks[${i}].port` }] : []));
+  const app = appOf(workload);
+  if (!app || !usesHostNetwork(app)) return [];
+  const numbers = [app.cmd, ...app.args]
+    .join(' ')
+    .match(/(?<![\w.-]|[a-z]:)\d+\b/gi)
+    ?.map(Number);
+  const repeated = app.requirePorts ? [] : (app.portDefinitions ?? []).filter(({ port }) => numbers?.includes(port));
+  return [
+    ...app.healthChecks.map(({ port = 0 }, i) => ({ workload, port, field: `healthChecks[${i}].port` })),
+    ...repeated.map(({ port }) => ({ workload, port, field: app.cmd ? 'cmd' : 'args' })),
+  ].filter(({ port }) => port > 0);
+}
+
+/** The load balancer leaves its own ports only to tasks that have asked Mesos for them. */
+function checkBalancerYields({ workload, port, field }: Omit<Claim, 'release'>): Finding[] {
+  const isBalancers = Object.values<number>(balancerPorts).includes(port);
+  if (!isBalancers || listFixedPorts(workload).some((fixed) => fixed.port === port)) return [];
+  const isDeclared = appOf(workload)?.portDefinitions?.some((each) => each.port === port);
+  const problem = `the load balancer listens on port ${port} unless an app requires it in portDefinitions`;
+  const fix = isDeclared ? patch({ set: { requirePorts: true } }) : undefined;
+  return [createFinding(workload, { kind: 'port', field, problem, fix })];
 }
 
 /** Reports a port on which one of the cluster's own services listens. */

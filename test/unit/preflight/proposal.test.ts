@@ -47,6 +47,19 @@ it('names the apps that need each entry', () => {
   ]);
 });
 
+it('frees the ports on which apps on the host network listen without requiring them', () => {
+  const listening = (port: number) => app({ id: `/at-${port}`, cmd: `serve --listen :${port}`, ports: [port] });
+  const routed = app({ cmd: 'serve $PORT0 leader.mesos:5050', ports: [5050] });
+  expect(
+    configFor([listening(8080), listening(9090), routed, onPort(0, { id: '/lb', labels: { HAPROXY_GROUP: 'a' } })]),
+  ).toEqual({
+    loadBalancer: true,
+    ports: { marathon: 18_080 },
+    network: { fixedPorts: [8080, 9090] },
+    patches: [{ app: '/at-9090', set: { requirePorts: true } }],
+  });
+});
+
 describe('nodes', () => {
   it('stay three, and grow until every instance finds one in any order', () => {
     const apps = [app({ mem: 4096 }), app({ id: '/small', mem: 512, instances: 3 })];
