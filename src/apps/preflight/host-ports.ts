@@ -3,6 +3,7 @@ import { portsOf, standardPorts } from '../../protocols/components.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
 import { listServices } from '../../protocols/marathon-lb/services.ts';
+import { groupBy } from '../../support/group-by.ts';
 import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
 import type { AgentNode } from './nodes.ts';
@@ -15,7 +16,7 @@ export function checkHostPorts(
   cluster: LocalCluster,
   nodes: readonly AgentNode[],
 ): Finding[] {
-  const claims = workloads.flatMap((workload) => listFixedPorts(workload).map((fixed) => ({ ...fixed, workload })));
+  const claims = listClaims(workloads);
   const configured = new Set(cluster.config.network.fixedPorts);
   const isOffered = (port: number) =>
     configured.has(port) ||
@@ -39,6 +40,26 @@ export function checkHostPorts(
 }
 
 type Claim = FixedPort & { workload: Workload };
+
+function listClaims(workloads: readonly Workload[]): Claim[] {
+  return workloads.flatMap((workload) => listFixedPorts(workload).map((fixed) => ({ ...fixed, workload })));
+}
+
+/** Finds apps that fit, but whose next version would wait forever because no node has their port left. */
+export function checkUpgrades(workloads: readonly Workload[], nodeCount: number): Finding[] {
+  const full = [...groupBy(listClaims(workloads), ({ port }) => port).values()].filter(
+    (rivals) => countInstances(rivals) === nodeCount,
+  );
+  return full.flat().flatMap(({ workload, port, field }) => {
+    const { instances, ...strategy } = limitInstances(workload, workload.spec.instances).set ?? {};
+    if (instances === 0 || Object.keys(strategy).length === 0) return [];
+    const problem = `no node has port ${port} left for a new version, so an upgrade has to stop an instance first`;
+    return [createFinding(workload, { kind: 'port', field, problem, fix: patch({ set: strategy }) })];
+  });
+}
+
+const countInstances = (claims: readonly Claim[]) =>
+  claims.reduce((sum, { workload }) => sum + workload.spec.instances, 0);
 
 /** The ports on which only the load balancer can serve an app's virtual hosts. */
 function listBalancerPorts(workload: Workload): number[] {
@@ -101,11 +122,9 @@ export function checkPortIsFree(
  * The remaining nodes go to the first apps.
  */
 function shareNodes(claims: readonly Claim[], nodeCount: number, routed: ReadonlySet<number>): Finding[] {
-  const byPort = new Map<number, Claim[]>();
-  for (const claim of claims) byPort.get(claim.port)?.push(claim) ?? byPort.set(claim.port, [claim]);
   const reported = new Set<Workload>();
-  return [...byPort].flatMap(([port, rivals]) => {
-    const total = rivals.reduce((sum, { workload }) => sum + workload.spec.instances, 0);
+  return [...groupBy(claims, ({ port }) => port)].flatMap(([port, rivals]) => {
+    const total = countInstances(rivals);
     const others = routed.has(port) ? ' and the load balancer' : '';
     const blocks = total > nodeCount && ({ blocks: 'placement' } as const);
     const problem = `${total} instances${others} need the host port ${port}, but the cluster has it only ${nodeCount} times`;

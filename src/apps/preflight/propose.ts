@@ -6,6 +6,7 @@ import type { Definitions } from '../definitions/definition.ts';
 import type { Json } from '../definitions/map-strings.ts';
 import { patchDocument } from '../definitions/patches.ts';
 import { createFinding, setting } from './findings.ts';
+import { checkUpgrades } from './host-ports.ts';
 import { runPreflight } from './preflight.ts';
 import { checkHostAccess } from './prerequisites.ts';
 import { chooseNodeSize } from './resources.ts';
@@ -40,9 +41,11 @@ export function proposeConfig(written: readonly Definitions[], start: LocalClust
   };
   for (let round = 0; round < mostRounds; round++) {
     const { workloads, findings } = check();
-    const fixable = [...findings, ...workloads.flatMap((workload) => anticipate(workload, config))].filter(
-      (finding) => finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding)),
-    );
+    const isOpen = (finding: Finding) =>
+      finding.fix && finding.fix.type !== 'size' && !finding.isExample && !solved.has(keyOf(finding));
+    const open = [...findings, ...workloads.flatMap((workload) => anticipate(workload, config))].filter(isOpen);
+    // Room for upgrades depends on the final numbers of instances.
+    const fixable = open.length > 0 ? open : checkUpgrades(workloads, config.nodes.length).filter(isOpen);
     if (fixable.length === 0) break;
     const chosen = keepFewestInstances(fixable);
     for (const finding of chosen) solved.set(keyOf(finding), finding);

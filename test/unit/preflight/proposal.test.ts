@@ -98,6 +98,7 @@ describe('patches', () => {
     expect(patches).toMatchObject([
       { app: '/a', set: { instances: 1 } },
       { app: '/d', set: { 'container.docker.portMappings[hostPort=80].hostPort': 0 } },
+      { app: ['/b', '/c'], set: { upgradeStrategy: { minimumHealthCapacity: 0 } } },
     ]);
   });
 
@@ -108,18 +109,24 @@ describe('patches', () => {
     expect(check(apps, { loadBalancer: true, network: { fixedPorts: [80] } }).map(({ blocks }) => blocks)).toEqual([
       undefined,
     ]);
-    expect(configFor([onPort(80, { instances: 3, labels })]).patches).toBeUndefined();
+    expect(configFor([onPort(80, { instances: 3, labels })]).patches?.[0]?.set).not.toHaveProperty('instances');
   });
 
   it('free an app from a constraint that leaves too few nodes for its fixed port', () => {
     const inTier = (id: string, tier: string, port: number, instances = 1) =>
       onPort(port, { id, instances, constraints: [['tier', 'CLUSTER', tier]] });
     const freed = (app: unknown) => [{ app, remove: ['constraints[tier:CLUSTER]'] }];
-    expect(configFor([inTier('/a', 'a', 80, 3), inTier('/b', 'b', 81)]).patches).toEqual(freed('/a'));
+    expect(configFor([inTier('/b', 'b', 81), inTier('/a', 'a', 80, 2)]).patches).toEqual(freed('/a'));
     expect(configFor([inTier('/a', 'a', 80), inTier('/b', 'b', 81), inTier('/c', 'b', 81)]).patches).toEqual(
       freed(['/b', '/c']),
     );
-    expect(configFor([inTier('/a', 'a', 80, 2), inTier('/b', 'b', 80)]).patches).toBeUndefined();
+    expect(configFor([inTier('/a', 'a', 80), inTier('/b', 'b', 80)]).patches).toBeUndefined();
+  });
+
+  it('let an app that has its port on all nodes be upgraded', () => {
+    expect(configFor([onPort(80, { instances: 3 })]).patches).toEqual([
+      { app: '/web', set: { upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } } },
+    ]);
   });
 
   it('remove a registry login from all apps at once', () => {
