@@ -79,8 +79,9 @@ const table = [
     options: [targetOption],
     details: [
       'An app is at `http://web.shop.<cluster>.localhost:<port>`, whichever of its instances run.',
-      "In a pipe, the address is only printed. Where programs can't resolve that name, it is an instance's;",
-      '`--json` also has the other one, `named`, which curl understands.',
+      'An app with a virtual host opens at the load balancer instead, if the cluster has one.',
+      "In a pipe, the address is only printed, and is an instance's if this machine can't resolve such names.",
+      '`--json` has them anyway, as `named` and `balancerUrl`, and curl resolves them.',
       'The console of a target is served from this machine, until Ctrl-C.',
     ].join('\n'),
   },
