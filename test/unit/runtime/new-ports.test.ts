@@ -36,16 +36,17 @@ describe.skipIf(notLinux)('ports of components that are newer than a cluster', (
     });
 
   it('are the standard ones, the same on every node', async () => {
-    const ports = { console: standard.console };
+    const ports = { console: standard.console, 'load-balancer': standard['load-balancer'] };
     expect(Object.fromEntries((await findNewPorts(known, request, { standard, taken })).ports)).toEqual({
       'node-1': ports,
       'node-2': ports,
     });
   });
 
-  it('are none if it has all components', async () => {
+  it('leave out the components that it has', async () => {
     const found = await findNewPorts(siteOf('b77af15'), request, { standard, taken });
-    expect([...found.ports.values()]).toEqual([{}, {}]);
+    const ports = { 'load-balancer': standard['load-balancer'] };
+    expect([...found.ports.values()]).toEqual([ports, ports]);
   });
 
   it('move on every node if one of them has no room', async () => {
@@ -61,13 +62,13 @@ describe.skipIf(notLinux)('ports of components that are newer than a cluster', (
     await occupy(standard.console, known.nodes[1]!.address);
     const nodes = request.nodes.map((node, i) => ({ ...node, control: i === 0 }));
     const [first] = (await findNewPorts(known, { ...request, nodes }, { standard, taken })).ports.values();
-    expect(first).toEqual({ console: standard.console });
+    expect(first).toEqual({ console: standard.console, 'load-balancer': standard['load-balancer'] });
   });
 
   it('are as configured, or an error if that port is taken', async () => {
     const fixed = { ...request, ports: { console: standard.marathon } };
     const [first] = (await findNewPorts(known, fixed, { standard, taken })).ports.values();
-    expect(first).toEqual({ console: standard.marathon });
+    expect(first).toEqual({ console: standard.marathon, 'load-balancer': standard['load-balancer'] });
     await occupy(standard.marathon, known.nodes[0]!.address);
     await expect(findNewPorts(known, fixed, { standard, taken })).rejects.toMatchObject({
       code: 'PORT_IN_USE',
