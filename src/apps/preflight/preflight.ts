@@ -2,7 +2,13 @@ import { checkAddresses } from './addresses.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';
 import { type AgentNode, isOverridden, listAgentNodes } from './nodes.ts';
-import { checkDockerParameters, checkLogDriver, checkPlaceholders, checkPrerequisites } from './prerequisites.ts';
+import {
+  checkDockerParameters,
+  checkLogDriver,
+  checkPlaceholders,
+  checkPrerequisites,
+  checkResolverParameters,
+} from './prerequisites.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
 import { balancerId, checkBalancerLabels, checkForeignDns, checkVips, listVips } from './routing.ts';
@@ -24,6 +30,7 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
   const vips = listVips(all);
   const hasOwnBalancer = all.some(({ id }) => id === balancerId);
   const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
+  const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ site }) => site.address);
   return [
     ...workloads.flatMap(checkPlaceholders),
     ...workloads.flatMap((workload) => checkRoles(workload, cluster)),
@@ -32,6 +39,7 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
     ...active.flatMap((workload) => checkPrerequisites(workload, missing)),
     ...(hasEmbeddedAgents ? active.flatMap(checkDockerParameters) : []),
     ...active.flatMap(checkLogDriver),
+    ...active.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns') ? [] : workloads.flatMap(checkForeignDns)),

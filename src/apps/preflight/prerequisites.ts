@@ -108,6 +108,21 @@ export function checkLogDriver(workload: Workload): Finding[] {
   return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field, ...options] }) })];
 }
 
+/** Finds the Docker parameters that make a container resolve names as in production, past the cluster's DNS. */
+export function checkResolverParameters(workload: Workload, ownAddresses: readonly string[]): Finding[] {
+  return (appOf(workload)?.container?.docker?.parameters ?? []).flatMap(({ key, value }) => {
+    const address = /(?:^|[:=])((?:\d+\.){3}\d+)$/.exec(value)?.[1];
+    if (!address || !['dns', 'add-host'].includes(key) || ownAddresses.includes(address)) return [];
+    if (key === 'add-host' && /^(127|0)\./.test(address)) return [];
+    const field = itemPath('container.docker.parameters', `value=${value}`);
+    const problem =
+      key === 'dns'
+        ? `it asks ${address} instead of the cluster's DNS, so it finds no other app by name`
+        : `${value} leads out of the cluster, perhaps to production`;
+    return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field] }) })];
+  });
+}
+
 /** Finds placeholders that a deployment script would have replaced. Only the user knows their values. */
 export function checkPlaceholders(workload: Workload): Finding[] {
   const fields = [

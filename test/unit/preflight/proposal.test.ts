@@ -223,6 +223,21 @@ describe('names', () => {
     expect(configAt(10_001, { labels: { HAPROXY_GROUP: 'internal' } })).toEqual(served);
   });
 
+  it("are looked up in the cluster, although Docker's parameters name production's DNS server and hosts", () => {
+    const parameters = [
+      { key: 'dns', value: '172.17.0.1' },
+      { key: 'add-host', value: 'store:10.1.2.3' },
+      { key: 'add-host', value: 'self:127.0.0.1' },
+    ];
+    expect(configFor([bridged({ parameters }, { env: { DB_HOST: 'store' } }), store({})])).toEqual({
+      network: { aliases: { store: '/shop/store' } },
+      patches: ['172.17.0.1', 'store:10.1.2.3'].map((value) => ({
+        app: '/web',
+        remove: [`container.docker.parameters[value=${value}]`],
+      })),
+    });
+  });
+
   it('that no tool can infer are examples, which are valid without their comment signs', () => {
     const text = textFor([app({ env: { A: 'http://10.1.2.3/', B: 'broker.kafka.l4lb.thisdcos.directory:9092' } })]);
     expect(parse(text)).toBeNull();
