@@ -8,6 +8,7 @@ import {
   checkPlaceholders,
   checkPrerequisites,
   checkResolverParameters,
+  checkUriSchemes,
 } from './prerequisites.ts';
 import { checkClusterSize, checkDisks, checkNodeSize } from './resources.ts';
 import { checkRoles } from './roles.ts';
@@ -37,7 +38,7 @@ export function runPreflight({ workloads, cluster, missing, peers = [] }: Prefli
     ...workloads.flatMap(checkPatterns),
     ...checkPlacement(active, cluster),
     ...active.flatMap((workload) => checkPrerequisites(workload, missing)),
-    ...(hasEmbeddedAgents ? active.flatMap(checkDockerParameters) : []),
+    ...(hasEmbeddedAgents ? [...active.flatMap(checkDockerParameters), ...active.flatMap(checkUriSchemes)] : []),
     ...active.flatMap(checkLogDriver),
     ...active.flatMap((workload) => checkResolverParameters(workload, nodeAddresses)),
     ...workloads.flatMap((workload) => checkBalancerLabels(workload, cluster, hasOwnBalancer)),

@@ -67,6 +67,17 @@ function localPathOf(uri: string): string | undefined {
 /** The names under which Marathon's documentation and common setups distribute Docker's credentials. */
 const registryLogin = /(^|\/)(\.dockercfg|\.?docker[\w.-]*\.(tar\.gz|tgz|tar|zip))$/i;
 
+/** Finds URIs that need Hadoop's client or FTP, which the embedded agent's fetcher lacks. */
+export function checkUriSchemes(workload: Workload): Finding[] {
+  return listUris(workload).flatMap(({ uri, list }) => {
+    const scheme = /^(?!https?:|file:)([a-z][\w+.-]*):\/\//i.exec(uri)?.[1];
+    if (!scheme || registryLogin.test(uri)) return [];
+    const problem = `nodes can't fetch ${scheme}:// URIs`;
+    const remedy = 'With `patches` in devcluster.yml, remove the URI or replace it by one with http or https.';
+    return [createFinding(workload, { kind: 'uri', field: list, problem, remedy })];
+  });
+}
+
 function checkUri(workload: Workload, { uri, list }: Uri, missing: Prerequisites): Finding[] {
   const path = localPathOf(uri);
   const isLogin = registryLogin.test(uri) && imagesOf(workload.written).length > 0;

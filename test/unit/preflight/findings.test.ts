@@ -70,6 +70,7 @@ it.each([
   ],
   [app({ uris: ['file:///opt/app.zip'] }), 'uris[file:///opt/app.zip]: nodes have no file /opt/app.zip'],
   [app({ env: { A: { secret: 'a' } }, secrets: { a: { source: 'db' } } }), "secrets[a]: there is no secret 'db'"],
+  [app({ uris: ['s3a://key:secret@bucket/app.zip'] }), "uris: nodes can't fetch s3a:// URIs"],
   [bridged({ image: 'web:$TAG' }), 'container.docker.image: nothing replaces $TAG'],
   [app({ env: { DB: 'pg://me:pw@10.1.2.3/x' } }), 'env.DB: 10.1.2.3 leads out of the cluster, perhaps to production'],
   [app({ cmd: 'serve --db db.marathon.mesos' }), 'cmd: no app that is deployed has the name db.marathon.mesos'],
