@@ -89,7 +89,7 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
   }
   const [message, hint] = skipped[0]
     ? [
-        `All other versions of ${id} before ${current.version} have failed`,
+        `All earlier versions of ${id} that differ from the current one have failed`,
         `Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
       ]
     : [`${id} has no other version before ${current.version}`, 'There is nothing to go back to.'];
