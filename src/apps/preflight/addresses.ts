@@ -163,6 +163,8 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     if (balancerName.test(name)) return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
     if (/^marathon-?lb/.test(name)) return { problem, fix: alias(host, balancerId) };
     if (isDeployedLater(name, config)) return undefined;
+    const entry = /^([\w-]+)[.-]catalog$/.exec(name)?.[1];
+    if (entry) return { problem, remedy: `Run \`devcluster catalog add ${entry}\`.` };
     return redirectByHand(host, `no app that is deployed has the name ${host}`, use);
   }
   const owner = viaAgent ? undefined : findPortOwner(target, port, directory);

@@ -238,6 +238,11 @@ describe('names', () => {
     });
   });
 
+  it('of the catalog need their entry, and no alias', () => {
+    const { unsolved } = propose([app({ env: { DB: 'pg://postgres.catalog.marathon.mesos/shop' } })]);
+    expect(unsolved.map(({ remedy }) => remedy)).toEqual(['Run `devcluster catalog add postgres`.']);
+  });
+
   it('that no tool can infer are examples, which are valid without their comment signs', () => {
     const text = textFor([app({ env: { A: 'http://10.1.2.3/', B: 'broker.kafka.l4lb.thisdcos.directory:9092' } })]);
     expect(parse(text)).toBeNull();
