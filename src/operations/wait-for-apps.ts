@@ -6,6 +6,7 @@ import type { OpenCluster } from '../cluster/context.ts';
 import { fetchLiveTaskIds } from '../cluster/live-tasks.ts';
 import { timeLimit } from '../cluster/readiness/wait.ts';
 import { outageOf } from '../cluster/status.ts';
+import type { AppInfo } from '../protocols/marathon/types.ts';
 import { contention } from '../support/contention.ts';
 import { byDeadline, graceMs } from '../support/deadline.ts';
 import type { Step } from '../support/progress.ts';
@@ -18,8 +19,8 @@ import { type ClusterDestination, clusterApps, evidenceAt } from './destination.
 interface MissingApp {
   id: string;
   trouble: Trouble | undefined;
-  /** Whether no node takes it or its deployment is unfinished, so that it may not have run before either. */
-  isStuck: boolean;
+  /** Set if it is in a state that waiting may not change: how long it may stay in that state. */
+  stuckLimitMs: number | undefined;
 }
 
 interface AppsState {
@@ -33,6 +34,9 @@ const pollMs = 100;
 const stayUpMs = 1000;
 /** In this time, the offers of nodes that have just started reach Marathon. */
 const stuckMs = 2000;
+/** An unhealthy task may only have lacked something that has just returned, so it gets a few more checks. */
+const retriedChecks = 3;
+const maxUnhealthyMs = 15_000;
 
 /**
  * Waits until the apps and pods of a cluster run again after nodes were started, and warns about those that don't.
@@ -55,11 +59,17 @@ export async function waitForApps(
 }
 
 /** @returns the apps that are missing in the end */
-async function pollApps(context: OperationContext, cluster: OpenCluster, deadline: number): Promise<MissingApp[]> {
+async function pollApps(
+  context: OperationContext,
+  cluster: OpenCluster & { seconds: number },
+  deadline: number,
+): Promise<MissingApp[]> {
   const { progress, signal } = context;
   const destination = clusterApps(context, cluster);
   const late = () => new Error('Marathon did not answer in time');
-  const fetchInTime = () => byDeadline(untilAborted(fetchAppsState(destination), signal), deadline + graceMs, late);
+  const commandStartedAt = Date.now() - cluster.seconds * 1000;
+  const fetchInTime = () =>
+    byDeadline(untilAborted(fetchAppsState(destination, commandStartedAt), signal), deadline + graceMs, late);
   const isWorthWaiting = createWaitFilter(deadline);
   let state: AppsState | undefined;
   let step: Step | undefined;
@@ -86,12 +96,14 @@ async function pollApps(context: OperationContext, cluster: OpenCluster, deadlin
 /** Returns a test of whether an app may still come back. It remembers since when each one is stuck. */
 function createWaitFilter(deadline: number): (app: MissingApp) => boolean {
   const stuckSince = new Map<string, number>();
-  return ({ id, trouble, isStuck }) => {
+  return ({ id, trouble, stuckLimitMs }) => {
     const now = performance.now();
     const since = stuckSince.get(id) ?? now;
-    if (isStuck) stuckSince.set(id, since);
-    else stuckSince.delete(id);
-    if (isStuck) return now - since < stuckMs * contention();
+    if (stuckLimitMs !== undefined) {
+      stuckSince.set(id, since);
+      return now - since < stuckLimitMs;
+    }
+    stuckSince.delete(id);
     return trouble?.kind !== 'ended' || !(trouble.hopeless || now + trouble.nextTrySeconds * 1000 > deadline);
   };
 }
@@ -102,7 +114,7 @@ async function isLeaderless({ record: { plan }, runtime }: OpenCluster): Promise
   return units === undefined || (outageOf(plan, units)?.leaderless ?? false);
 }
 
-async function fetchAppsState(destination: ClusterDestination): Promise<AppsState> {
+async function fetchAppsState(destination: ClusterDestination, commandStartedAt: number): Promise<AppsState> {
   const answers = await askMarathon(destination.marathon);
   const { apps, pods, deployments } = answers;
   if (apps.length + pods.length === 0) return { missing: [], stayUpMs: 0 };
@@ -120,9 +132,28 @@ async function fetchAppsState(destination: ClusterDestination): Promise<AppsStat
   const ids = new Set([...incomplete.map(({ id }) => id), ...troubles.map(({ app }) => app)]);
   const missing = [...ids].map((id) => {
     const trouble = troubles.find(({ app }) => app === id);
-    return { id, trouble, isStuck: trouble?.kind === 'unplaced' || deploying.has(id) };
+    // An app that no node takes, or whose deployment is unfinished, may not have run before either.
+    if (trouble?.kind === 'unplaced' || deploying.has(id)) return { id, trouble, stuckLimitMs: stuckMs * contention() };
+    const app = apps.find((each) => each.id === id);
+    return { id, trouble, stuckLimitMs: app && computeUnhealthyLimitMs(app, liveIds, commandStartedAt) };
   });
   return { missing, stayUpMs: computeStayUpMs(answers) };
+}
+
+/** How long to wait for an app whose tasks all run and have had their time to become healthy; undefined for others. */
+function computeUnhealthyLimitMs(
+  app: AppInfo,
+  liveIds: ReadonlySet<string>,
+  commandStartedAt: number,
+): number | undefined {
+  const { healthChecks: checks = [], tasks = [], instances } = app;
+  if (checks.length === 0) return undefined;
+  const startupMs = 1000 * Math.max(...checks.map((check) => check.gracePeriodSeconds + (check.delaySeconds ?? 0)));
+  const dueIfStartedBy = Math.max(commandStartedAt, Date.now() - startupMs);
+  const due = tasks.filter(({ id, startedAt = '' }) => liveIds.has(id) && Date.parse(startedAt) < dueIfStartedBy);
+  if (due.length < instances) return undefined;
+  const intervalMs = 1000 * Math.max(...checks.map(({ intervalSeconds }) => intervalSeconds));
+  return Math.min(retriedChecks * intervalMs * contention(), maxUnhealthyMs);
 }
 
 function computeStayUpMs({ apps, pods }: MarathonAnswers): number {

@@ -204,6 +204,20 @@ describe('stop and start', () => {
       },
     );
 
+    it('does not wait out the timeout for a task that was unhealthy before', async () => {
+      const sick = join(place.folder, 'sick');
+      const command = { value: `test ! -e '${sick}'` };
+      const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 0 };
+      const app = { id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] };
+      await writeFile(join(place.folder, 'sick.json'), JSON.stringify(app));
+      await place.json('deploy', 'sick.json');
+      await writeFile(sick, '');
+      await expect.poll(async () => (await place.run('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
+      const { code, stderr } = await place.run('start', '-q', '--timeout', '3600');
+      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/^warning: \/sick is not back/) });
+      await place.json('remove', '/sick', '--yes');
+    });
+
     it('warns about an app that does not return, and still exits with 0', async () => {
       await writeFile(join(place.folder, 'broken'), '');
       const { code, stderr } = await place.run('restart', '-q');
