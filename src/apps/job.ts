@@ -108,7 +108,7 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
   }
 }
 
-/** A loss is reported at once, but doesn't end the job, which may be a migration. @returns the error for a loss */
+/** A loss doesn't end the job, which may be a migration. @returns the error for a loss */
 async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<unknown>, options: JobOptions) {
   let sandbox: Sandbox | undefined;
   try {

@@ -22,8 +22,9 @@ interface Cursor {
 const readAgainMs = 150;
 
 /**
- * Passes on everything that a task writes until it has ended.
- * @throws Error as soon as a part of the output is known to be lost
+ * Passes on everything that a task writes until it has ended. It continues after a gap, since only a write can show
+ * that the reader has gone.
+ * @throws Error in the end if a part of the output was lost
  */
 export async function copyTaskOutput(
   mesos: MesosClient,
@@ -35,6 +36,7 @@ export async function copyTaskOutput(
   const end = Promise.allSettled([ended]).then(() => {
     hasEnded = true;
   });
+  const dropped = { stdout: 0, stderr: 0 };
   const copy = async (cursor: Cursor) => {
     for (;;) {
       const isLast = hasEnded;
@@ -42,9 +44,10 @@ export async function copyTaskOutput(
         // The task may outlive a restart of its agent.
         if (isLast) throw error;
       });
-      if (chunk && chunk.dropped > 0)
-        throw new Error(`the agent dropped ${sizeText(chunk.dropped)} of ${cursor.stream} before it was read`);
       if (chunk && chunk.next > cursor.offset) {
+        dropped[cursor.stream] += chunk.dropped;
+        if (chunk.dropped > 0)
+          await onOutput(Buffer.from(`devcluster: ${describeGap(chunk.dropped, cursor.stream)}\n`), 'stderr');
         cursor.offset = chunk.next;
         await onOutput(chunk.data, cursor.stream);
       } else if (!isLast) await Promise.race([end, sleep(readAgainMs)]);
@@ -55,7 +58,12 @@ export async function copyTaskOutput(
   const streams = ['stdout', 'stderr'] as const;
   const results = await Promise.allSettled(streams.map((stream) => copy({ mesos, sandbox, stream, offset: 0 })));
   for (const result of results) if (result.status === 'rejected') throw result.reason;
+  const cut = streams.find((stream) => dropped[stream] > 0);
+  if (cut) throw new Error(describeGap(dropped[cut], cut));
 }
+
+const describeGap = (bytes: number, stream: Stream) =>
+  `the agent dropped ${sizeText(bytes)} of ${stream} before it was read`;
 
 /** Upstream agents only serve text, and write their own log to a task's stderr. */
 async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isLast: boolean) {

@@ -196,6 +196,17 @@ it("a job's stderr is copied while its stdout never pauses", async () => {
   expect(errors).toBe('first\nsecond\n');
 });
 
+it("a job's output is still copied after a gap, which is reported at once and in the end", async () => {
+  const stdout: File = { ...fixed(Buffer.from('lost kept')), extent: () => [5, 9] };
+  const { mesos } = agentWith({ stdout }, true);
+  const written = { stdout: '', stderr: '' };
+  const copying = copyTaskOutput(mesos, await mesos.sandbox('a'), Promise.resolve(), (data, stream) => {
+    written[stream] += data.toString();
+  });
+  await expect(copying).rejects.toThrow(/dropped 5 .* of stdout/);
+  expect(written).toEqual({ stdout: 'kept', stderr: expect.stringContaining('dropped') });
+});
+
 it.each([
   ['a pipe', false, false, 'web! \x1b[1ma\nweb! b\x1b[2J\n'],
   ['a terminal', true, false, 'web! a\nweb! b\n'],

@@ -102,7 +102,16 @@ describe('a job', () => {
   });
 
   describe.each<[string, Partial<MesosClient>]>([
-    ['dropped', { readRaw: async (_sandbox, _file, offset) => ({ offset: offset + 5, data: Buffer.from('x') }) }],
+    [
+      'dropped',
+      {
+        readRaw: async (_sandbox, _file, offset) => ({
+          offset: offset || 5,
+          data: Buffer.from(offset === 0 ? 'x' : ''),
+        }),
+        read: async () => ({ offset: 6, data: '' }),
+      },
+    ],
     ['unreachable', { readRaw: () => Promise.reject(new Error('unreachable')) }],
     [
       'removed',
