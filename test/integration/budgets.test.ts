@@ -77,6 +77,15 @@ describe('a cluster with budgets', () => {
       });
     });
 
+    it("fails if the file for its output can't take the last bytes", async () => {
+      const script = `ulimit -f 1; trap '' XFSZ; exec "$0" "$1" job run -q -- printf %5000s x >limited`;
+      const options = { cwd: place.folder, env: place.environment };
+      await expect(promisify(execFile)('sh', ['-c', script, process.execPath, bin], options)).rejects.toMatchObject({
+        code: 7,
+        stderr: expect.stringMatching(/^error: The job's output is incomplete.*EFBIG/),
+      });
+    });
+
     it('lets a job finish whose reader has gone', async () => {
       const gone = join(place.folder, 'gone');
       // 0.2.0 killed such a job after three seconds.

@@ -9,11 +9,11 @@ import { whileItExists } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
-import { DevclusterError } from '../../support/errors.ts';
+import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { terminalText } from '../../support/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
-import { brokenPipeExitCode, createPipeWriter } from '../terminal/reader.ts';
+import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/reader.ts';
 
 /** `job run -- COMMAND…`: runs a command once, as a task, and exits with its exit code. */
 export async function run(context: Context<'job'>): Promise<number> {
@@ -21,19 +21,24 @@ export async function run(context: Context<'job'>): Promise<number> {
   const stdout = createPipeWriter(process.stdout, maxDiscardedBytes, () => overflow.abort());
   const stderr = createPipeWriter(process.stderr, 0, () => {});
   const signal = AbortSignal.any([context.signal, overflow.signal]);
-  try {
-    return await runUntilEnd({ ...context, signal }, { stdout, stderr });
-  } catch (error) {
+  const exitCode = await runUntilEnd({ ...context, signal }, { stdout, stderr }).catch((error: unknown) => {
     if (!overflow.signal.aborted || error !== overflow.signal.reason) throw error;
     context.progress.note('The job was killed, since nobody reads its output.');
     return brokenPipeExitCode;
-  }
+  });
+  if (!stdout.fileError) return exitCode;
+  const message = `The job's output is incomplete, since it can't be written: ${messageOf(stdout.fileError)}`;
+  throw new DevclusterError('deployment', 'JOB_OUTPUT_LOST', message, {
+    hint: 'Make room for the file. If the job may run twice, run it again.',
+    details: { exitCode },
+    cause: stdout.fileError,
+  });
 }
 
 /** How much a job may write when stdout's reader has gone, as in `job run -- yes | head`; the help states it. */
 const maxDiscardedBytes = 10 * megabyte;
 
-type Writers = Record<'stdout' | 'stderr', ReturnType<typeof createPipeWriter>>;
+type Writers = Record<'stdout' | 'stderr', PipeWriter>;
 
 async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<number> {
   const command = context.arguments.command;
@@ -69,7 +74,8 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     async onOutput(data, stream) {
       if (stream === 'stderr') lastErrors = (lastErrors + data.toString()).slice(-keptCharacters);
       if (context.output.json) written[stream] += data.toString();
-      else await writers[stream](process[stream].isTTY ? terminalText(data.toString(), context.output.color) : data);
+      else
+        await writers[stream].write(process[stream].isTTY ? terminalText(data.toString(), context.output.color) : data);
     },
   };
   const { taskId, exitCode } = await whileItExists(context, destination.cluster, () =>
