@@ -151,6 +151,15 @@ describe('a Docker engine', () => {
     expect(progress.warn).toHaveBeenCalledOnce();
   });
 
+  it('keeps its own error message when it is slow to answer a ping', async () => {
+    await onSocket((request, response) => {
+      if (request.url === '/_ping') setTimeout(() => response.end('OK'), 1200);
+      else response.writeHead(500, { 'Content-Type': 'application/json' }).end('{"message":"the proxy timed out"}');
+    });
+    const slow = openEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` });
+    await expect(slow.with((docker) => docker.getContainer('a').start())).rejects.toThrow('the proxy timed out');
+  });
+
   it('is not waited for after Ctrl-C', async () => {
     const interrupt = new AbortController();
     await onSocket(() => interrupt.abort(new Error('interrupted')));

@@ -30,9 +30,6 @@ export interface Engine {
 /** How long a busy engine may take for a request that it usually answers at once. */
 export const busyEngineMs = 15_000;
 
-/** After an error, how long to wait for a sign that the engine is still there. */
-const lastQuestionMs = 1_000;
-
 /**
  * @param timeoutMs the limit for requests that should be answered at once
  * @throws DevclusterError usage, missing: if the settings lead to no engine
@@ -60,7 +57,7 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
   const meaningOf = async (failure: unknown): Promise<unknown> => {
     const error = engineError(failure, endpoint);
     const clear = error instanceof DevclusterError && (error.code === 'NO_DOCKER' || error.kind === 'interrupted');
-    return clear || (await ping(lastQuestionMs)) ? error : engineSilent(endpoint);
+    return clear || (await ping(busyEngineMs)) ? error : engineSilent(endpoint);
   };
 
   const engine: Engine = {
