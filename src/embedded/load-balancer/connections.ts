@@ -60,9 +60,10 @@ export function createConnections(balancer: Balancer): Connections {
   };
 }
 
-/** A service port takes precedence over marathon-lb's own ports. */
+/** A service port takes precedence over marathon-lb's own ports, but shares port 80 with the virtual hosts. */
 function findFrontend({ settings: { browsers, ports }, routes }: Balancer, port = 0): Frontend {
   if (port === browsers.port) return 'browsers';
+  if (port === ports?.http && routes.byHost.size > 0) return 'http';
   if (routes.byPort.has(port)) return 'service';
   return (['http', 'https', 'admin', 'appId'] as const).find((name) => ports?.[name] === port) ?? 'service';
 }

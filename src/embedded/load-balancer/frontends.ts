@@ -29,7 +29,8 @@ type FrontendSettings = Pick<BalancerSettings, 'browsers' | 'clusterNames'>;
 
 export function routeCall(routes: Routes, call: Call, settings: FrontendSettings): Target | ProxyReply {
   const name = call.host.replace(/:\d*$/, '').toLowerCase();
-  switch (call.frontend) {
+  const isForServicePort = call.frontend === 'http' && !routes.byHost.has(name) && routes.byPort.has(call.port);
+  switch (isForServicePort ? 'service' : call.frontend) {
     case 'http':
       return routeByHost(routes, call, name, `https://${name}`);
     case 'https':

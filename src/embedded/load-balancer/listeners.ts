@@ -85,7 +85,8 @@ function listWantedPorts({ settings, routes }: Balancer, taskPorts: readonly num
     const isServed = instances.length > 0 || (hasTasks && service?.mode === 'http');
     return isServed && !(service && routes.isReplaced) ? port : [];
   });
-  const own = routes.isReplaced ? [] : Object.values(settings.ports).filter((port) => !routes.byPort.has(port));
+  const isOwn = (port: number) => port === settings.ports?.http || !routes.byPort.has(port);
+  const own = routes.isReplaced ? [] : Object.values(settings.ports).filter(isOwn);
   const taken = new Set([...settings.reservedPorts, ...taskPorts, ...routes.taskPorts]);
   return [...own, ...served].filter((port) => !taken.has(port));
 }

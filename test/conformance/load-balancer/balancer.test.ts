@@ -29,6 +29,16 @@ async function exchangeBytes(port: number, text: string): Promise<string> {
   return Buffer.concat(await connect(port, '127.0.0.1').end(text).toArray()).toString();
 }
 
+it('keeps serving virtual hosts if an app has their port as its service port', async () => {
+  const { ports, free, setApps } = await startBalancer();
+  const shopApp = appWith('/shop', free[0]!, shop, [await startTask('shop')]);
+  await setApps(shopApp, appWith('/other', ports.http, {}, [await startTask('other')]));
+  expect(appOf(await call(ports.http, { host: 'shop.example.com' }))).toBe('shop');
+  expect(appOf(await call(ports.http))).toBe('other');
+  await setApps(shopApp, appWith('/other', ports.http, {}, []));
+  expect(appOf(await call(ports.http, { host: 'shop.example.com' }))).toBe('shop');
+});
+
 describe('the instances', () => {
   it('are only the healthy, running tasks', async () => {
     const { port } = await startShop([
