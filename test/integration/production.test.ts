@@ -65,6 +65,13 @@ describe('a project with production definitions', () => {
     expect(stderr).toContain('allows only 3 of its 4 instances');
   });
 
+  it('is told of definitions in a subfolder that it has not named', async () => {
+    await save('top', {});
+    const warningsOf = async (...paths: string[]) => (await workplace.run('init', '--from', ...paths)).stderr;
+    expect(await warningsOf('.')).toContain('count only if you name them: marathon\n');
+    expect(await warningsOf('.', 'marathon')).not.toContain('subfolders');
+  });
+
   it('keeps its devcluster.yml, and is told what a further app needs', async () => {
     const before = await readConfig();
     const file = await save('extra', { requirePorts: true, ports: [31_400, 7777] });

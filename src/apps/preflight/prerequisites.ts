@@ -27,7 +27,8 @@ export function checkPrerequisites(workload: Workload, missing: Prerequisites): 
     }),
     ...listUris(workload).flatMap((uri) => checkUri(workload, uri, missing)),
     ...secrets.map(({ key, source }) => {
-      const fix = setting(['secrets', source], { env: source.replace(/^\W+/, '').replace(/\W/g, '_').toUpperCase() });
+      const variable = source.replace(/^\W+/, '').replace(/\W|^(?=\d)/g, '_');
+      const fix = setting(['secrets', source], { env: variable.toUpperCase() });
       const remedy = `${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
       const problem = `there is no secret '${source}'`;
       return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { allApps, toDefinitions } from '../../apps/definitions/definition.ts';
-import { projectNames, readDefinitionFiles } from '../../apps/definitions/files.ts';
+import { projectNames } from '../../apps/definitions/files.ts';
+import { hasDefinitions } from '../../apps/definitions/folders.ts';
 import { secretIn } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
@@ -127,10 +127,7 @@ const definitionFolders = ['.', 'marathon', 'dcos', 'apps', 'deploy', 'deploymen
 async function offerDefinitions(context: Context<'onboard'>): Promise<string[] | undefined> {
   if (context.globals.yes || !canAsk(context)) return undefined;
   for (const folder of definitionFolders) {
-    const apps = await readDefinitionFiles([join(context.cwd, folder)])
-      .then((files) => files.flatMap(({ path, document }) => allApps(toDefinitions(path, document))))
-      .catch(() => []);
-    if (apps.length === 0) continue;
+    if (!(await hasDefinitions(join(context.cwd, folder)))) continue;
     const where = folder === '.' ? 'This folder' : `The folder ${folder}`;
     const message = `${where} has Marathon definitions. Fit the cluster to them, and run them on this machine?`;
     return (await ask((prompts, on) => prompts.confirm({ message, default: false }, on))) ? [folder] : undefined;

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { allApps, type Definitions, imagesOf, toDefinitions } from '../../apps/definitions/definition.ts';
 import { type DefinitionFile, readDefinitionFiles } from '../../apps/definitions/files.ts';
+import { listSubfoldersWithDefinitions } from '../../apps/definitions/folders.ts';
 import { patchDocument } from '../../apps/definitions/patches.ts';
 import { renderDefinitions } from '../../apps/definitions/render.ts';
 import { listPrerequisites } from '../../apps/preflight/prerequisites.ts';
@@ -21,6 +22,13 @@ export async function adoptDefinitions(
   paths: readonly string[],
   config: ClusterConfig,
 ): Promise<Proposal & { appCount: number }> {
+  // Subfolders often hold the same apps for several stages, so the user has to choose among them.
+  const subfolders = (await Promise.all(paths.map(listSubfoldersWithDefinitions))).flat();
+  const skipped = subfolders.filter((folder) => !paths.includes(folder));
+  if (skipped.length > 0)
+    context.progress.warn(
+      `these subfolders have definitions too, and count only if you name them: ${skipped.join(' ')}`,
+    );
   const files = await readDefinitionFiles(paths);
   const definitions = await Promise.all(files.map((file) => renderOffline(context, file, config)));
   const apps = definitions.flatMap(allApps);

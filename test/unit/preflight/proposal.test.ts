@@ -276,6 +276,11 @@ it.each([
   expect(text).toContain('db.example.com');
 });
 
+it('gives a secret that begins with a digit a variable that shells can set', () => {
+  const { secrets } = configFor([app({ env: { A: { secret: 'a' } }, secrets: { a: { source: '2fa-seed' } } })]);
+  expect(secrets).toEqual({ '2fa-seed': { env: '_2FA_SEED' } });
+});
+
 it('names what gives an app access to this machine', () => {
   const volumes = ['RW', 'RO'].map((mode) => ({ containerPath: `/${mode}`, hostPath: `/srv/${mode}`, mode }));
   const { unsolved } = propose([app({ container: { docker: { image: 'web:1', privileged: true }, volumes } })]);
