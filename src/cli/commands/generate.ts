@@ -82,12 +82,14 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
 
 /** Converts the configuration to the form of its file. */
 function toRaw({ nodes, components, ...config }: ClusterConfig, defaultPorts?: number): Record<string, unknown> {
+  // The file says with `loadBalancer` whether the cluster has that component.
+  const settings = { ...components, 'load-balancer': { ...components['load-balancer'], leftOut: undefined } };
   return {
     version: 1,
     ...config,
     nodes: nodes.map(({ taskPorts, ...node }) => ({ ...node, ports: taskPorts ?? defaultPorts })),
     components: Object.fromEntries(
-      Object.entries(components).filter(([, component]) => JSON.stringify(component) !== '{"env":{},"flags":{}}'),
+      Object.entries(settings).filter(([, component]) => JSON.stringify(component) !== '{"env":{},"flags":{}}'),
     ),
   };
 }
