@@ -222,10 +222,14 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
   });
 
   it('an app that another command deploys is locked until that command ends', async () => {
-    await write('big.json', '{"id":"/big","cmd":"sleep 1","constraints":[["hostname","LIKE","nowhere"]]}');
+    const neverHealthy = { protocol: 'TCP', gracePeriodSeconds: 3600 };
+    await write(
+      'big.json',
+      JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
+    );
     const { child, ended } = place.start(['deploy', join(project, 'big.json')]);
     const waits = new Promise<void>((resolve) => {
-      child.stderr?.on('data', (text) => `${text}`.includes('waits:') && resolve());
+      child.stderr?.on('data', (text) => `${text}`.includes(': running') && resolve());
     });
     await Promise.race([waits, ended]);
     const locked = await run('scale', '/big', '2', '--json');
