@@ -3,9 +3,10 @@ import { basename } from 'node:path';
 /**
  * Runs its arguments, passes SIGTERM to every process of the container, and then waits for all of them: once the
  * container's first process ends, the kernel kills the rest. A shell starts background commands with SIGINT and SIGQUIT
- * ignored; bash can reset these, while in dash and BusyBox only a program's own handlers receive them.
+ * ignored. bash and GNU's env can reset these; with BusyBox alone, only a program's own handlers receive them.
  */
-const script = `(trap - INT QUIT; exec "$@") &
+const script = `env --default-signal true 2>/dev/null && set -- env --default-signal=INT,QUIT "$@"
+(trap - INT QUIT; exec "$@") &
 exec 2>/dev/null
 stopping=
 trap 'stopping=1 interrupted=1; kill -TERM -1' TERM
