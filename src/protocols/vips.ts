@@ -2,6 +2,7 @@
  * DC/OS' virtual IPs (VIPs): what the labels of ports declare, and how a cluster serves each of them. Source:
  * dcos_l4lb_mesos_poller.erl of dcos-net, and `domain_frag` of mesos_state.
  */
+import { groupBy } from '../support/group-by.ts';
 import { mangleDomain, rfc1123 } from './dns-labels.ts';
 import { usesHostNetwork } from './marathon/definition/normalize.ts';
 import type { PodDefinition } from './marathon/pods.ts';
@@ -113,13 +114,17 @@ function listDeclaredPorts(definition: AppDefinition | PodDefinition): readonly 
 export function planVips(ports: readonly LabelledPort[], options: VipOptions): Vip[] {
   const names = [...groupVipsByHost(ports, options.framework).values()];
   const translated = names.filter((vips) => isNamed(vips[0]!) && !findDirectRoute(vips)).flat();
+  const usage = {
+    taken: new Set([...reservedPorts, ...(options.takenPorts ?? [])]),
+    translated: groupBy(translated, ({ port }) => port),
+  };
   return names.flatMap((vips): Vip[] => {
     if (!isNamed(vips[0]!))
       return vips.map((vip) => ({ ...vip, route: unserved(vip.port === 0 ? 'INVALID_LABEL' : 'IP_ADDRESS') }));
     const direct = findDirectRoute(vips);
     if (direct) return vips.map((vip) => ({ ...vip, route: direct }));
     // A name has one set of addresses for all its ports, so it gets the one that serves more of them.
-    const balanced = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, translated, options) }));
+    const balanced = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, usage, options) }));
     const atTasks = vips.filter((vip) => isReachableAt('taskPort', vip, vips));
     if (balanced.filter(({ route }) => route.via === 'balancer').length > atTasks.length) return balanced;
     const obstacle = balanced.find(({ route }) => route.via === 'none')!.route;
@@ -161,11 +166,16 @@ function isReachableAt(kind: 'taskPort' | 'hostPort', vip: DeclaredVip, sameName
   return sameName.every(({ backends }) => backends.every(({ owner }) => listening.has(owner)));
 }
 
-function routeThroughBalancer(vip: DeclaredVip, translated: readonly DeclaredVip[], options: VipOptions): VipRoute {
+/** The ports that the balancer can't have, and the VIPs that need each port there. */
+interface PortUsage {
+  taken: ReadonlySet<number>;
+  translated: ReadonlyMap<number, readonly DeclaredVip[]>;
+}
+
+function routeThroughBalancer(vip: DeclaredVip, { taken, translated }: PortUsage, options: VipOptions): VipRoute {
   if (!vip.backends.some(({ protocol }) => protocol.includes('tcp'))) return unserved('UDP');
-  if ([...reservedPorts, ...(options.takenPorts ?? [])].includes(vip.port)) return unserved('PORT_TAKEN');
+  if (taken.has(vip.port)) return unserved('PORT_TAKEN');
   // On port 80 the balancer reads the name in each HTTP request, so several VIPs can share it.
-  if (vip.port !== 80 && translated.some((other) => other !== vip && other.port === vip.port))
-    return unserved('PORT_SHARED');
+  if (vip.port !== 80 && translated.get(vip.port)?.some((other) => other !== vip)) return unserved('PORT_SHARED');
   return options.hasBalancer ? { via: 'balancer' } : unserved('NEEDS_BALANCER');
 }

@@ -32,13 +32,12 @@ const createApp = (i) => ({
   },
 });
 
-/** The median CPU time of five runs, in milliseconds. */
+/** The median time of five runs, in milliseconds. */
 function measure(work) {
   const times = Array.from({ length: 5 }, () => {
-    const start = process.cpuUsage();
+    const start = performance.now();
     work();
-    const { user, system } = process.cpuUsage(start);
-    return (user + system) / 1000;
+    return performance.now() - start;
   });
   return Math.round(median(times));
 }
