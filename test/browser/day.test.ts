@@ -161,7 +161,9 @@ describe.skipIf(
       await page.getByText('stays here until it answers').waitFor();
       await page.goBack();
       await page.getByRole('button', { name: 'Undo changes' }).click();
-      await page.waitForURL((url) => url.hostname !== before && url.hash.endsWith('/definition'));
+      // On a busy machine the page may begin its move twice, which `waitForURL` takes for a failure.
+      await expect.poll(() => new URL(page.url()).hostname).not.toBe(before);
+      expect(page.url()).toMatch(/\/definition$/);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
       await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();

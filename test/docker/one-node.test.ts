@@ -135,7 +135,9 @@ describe.skipIf(none)('a single node in Docker', () => {
   });
 
   it("says what a container's health check has written", async () => {
-    const healthChecks = [{ protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1 }];
+    const healthChecks = [
+      { protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1, delaySeconds: 0 },
+    ];
     await place.json('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait');
     const apps = async () => (await place.run('apps')).stdout;
     await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);

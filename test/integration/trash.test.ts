@@ -172,7 +172,15 @@ describe('other data', () => {
 
   const keeper = (id: string, cmd: string, more: object = {}, containerPath = 'data') => {
     const container = { type: 'MESOS', volumes: [{ containerPath, mode: 'RW', persistent: { size: 5 } }] };
-    return write('keeper.json', { id, role: 'keep', mem: 16, cmd: `${cmd}; exec sleep 100000`, container, ...more });
+    return write('keeper.json', {
+      id,
+      role: 'keep',
+      cpus: 0.1,
+      mem: 16,
+      cmd: `${cmd}; exec sleep 100000`,
+      container,
+      ...more,
+    });
   };
   const readMarathon = async () => (await open(new AbortController().signal)).destination.marathon;
 
