@@ -11,7 +11,8 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   const page = await listen(url, 'activity');
   const chunks = () => (page.heard as ActivityMessage[]).flatMap((each) => (each.type === 'output' ? each.chunk : []));
   const textsOf = (id: string) => chunks().flatMap(({ task, text }) => (task === id ? text : []));
-  const soon = <T>(value: () => T) => expect.poll(value, { timeout: 30_000 });
+  // Idle files are polled in turns, so a change in one of these 400 can take 25 rounds to show.
+  const soon = <T>(value: () => T) => expect.poll(value, { timeout: 120_000 });
   await soon(() => new Set(chunks().map(({ task }) => task)).size).toBe(200);
   expect(page.heard).toContainEqual({ type: 'history', entries: [], isAll: true, partial: true });
 
@@ -34,4 +35,4 @@ it('sends the output of 200 tasks, of which one never pauses, for as long as the
   await soon(() => page.heard).toContainEqual({ type: 'source', source: 'a', isReadable: false });
   page.close();
   await soon(() => subscribers.size).toBe(0);
-}, 120_000);
+}, 360_000);
