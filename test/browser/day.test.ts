@@ -163,7 +163,7 @@ describe.skipIf(
       await page.getByRole('button', { name: 'Undo changes' }).click();
       // On a busy machine the page may begin its move twice, which `waitForURL` takes for a failure.
       await expect.poll(() => new URL(page.url()).hostname).not.toBe(before);
-      expect(page.url()).toMatch(/\/definition$/);
+      await expect.poll(() => page.url()).toMatch(/\/definition$/);
       await page.getByRole('link', { name: 'Cluster', exact: true }).click();
       await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
       await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();
