@@ -284,7 +284,7 @@ describe('constraints of an app that is upgraded', () => {
 
   it('leave out an unreachable instance until it is inactive', () => {
     const placement = { host: 'node-1', agentId: 'a', attributes: [] };
-    const app = makeApp('/app');
+    const app = makeApp('/app', { unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 } });
     expect(constraintPlacements(app, [makeInstance({ condition: 'Unreachable', placement })])).toEqual([]);
     expect(constraintPlacements(app, [makeInstance({ condition: 'UnreachableInactive', placement })])).toEqual([
       placement,

@@ -31,7 +31,7 @@ function watch(fields: Partial<AppHealthCheck> = {}) {
     task: { id: 'app.instance-1._app.1', hostPorts: [31000], stagedAt: t0, startedAt: t0, ipAddresses: [] },
     placement: { agentId: 'S', host: 'agent', attributes: [] },
   });
-  // By default, an unreachable instance is expunged at once.
+  // The unreachable instance must stay listed for the whole test.
   const unreachableStrategy = { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 };
   const root = makeRoot(makeApp('/app', { healthChecks: [{ ...check, ...fields }], unreachableStrategy }));
   const leader = lead({ root, instances: [instance] });

@@ -18,7 +18,6 @@ import { forgetInstance, putInstance, reschedule } from './instances.ts';
 import { killTask } from './kills.ts';
 import { definitionOf } from './specs.ts';
 import { type Marathon, timestamp } from './state.ts';
-import { expungeIfDue } from './upkeep.ts';
 
 /** Updates an instance by a status from Mesos. */
 export function takeStatus(marathon: Marathon, status: TaskStatus): void {
@@ -58,7 +57,6 @@ function updateTask(marathon: Marathon, instance: Instance, task: InstanceTask, 
     putInstance(marathon, healthy === undefined ? after : { ...after, healthy });
   }
   if (isTerminalCondition(after.condition)) takeEnd(marathon, after, instance, status);
-  else expungeIfDue(marathon, after);
 }
 
 /** Handles the status of a task that belongs to no instance: a running one is killed. */

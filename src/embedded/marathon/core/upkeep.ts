@@ -89,23 +89,16 @@ export function endOverdue(marathon: Marathon): void {
 
 /** Forgets instances that have been unreachable for as long as their app configures. */
 export function expunge(marathon: Marathon): void {
-  for (const instance of [...marathon.instances.values()]) expungeIfDue(marathon, instance);
+  const now = marathon.sources.now();
+  for (const instance of [...marathon.instances.values()].filter(isAway)) {
+    const strategy = definitionOf(marathon, instance)?.unreachableStrategy;
+    if (strategy === 'disabled') continue;
+    const since = Date.parse(instance.unreachableSince ?? instance.since);
+    if (now - since < (strategy?.expungeAfterSeconds ?? 0) * 1000) continue;
+    marathon.effects.log.info('forgetting an unreachable instance', { instance: instance.id });
+    forgetInstance(marathon, instance.id);
+  }
   schedule(marathon, marathon.options.taskLostExpungeMs, { do: 'expunge' });
-}
-
-/**
- * Also called when an instance becomes unreachable or inactive, so that it doesn't count for constraints until the next
- * periodic run. Source: instanceUpdateEffectForTask in core/instance/update/InstanceUpdater.scala of Marathon.
- */
-export function expungeIfDue(marathon: Marathon, instance: Instance): void {
-  if (!isAway(instance)) return;
-  const strategy = definitionOf(marathon, instance)?.unreachableStrategy;
-  if (strategy === 'disabled') return;
-  // The time is from the master's clock, which may be ahead.
-  const awayMs = Math.max(0, marathon.sources.now() - Date.parse(instance.unreachableSince ?? instance.since));
-  if (awayMs < (strategy?.expungeAfterSeconds ?? 0) * 1000) return;
-  marathon.effects.log.info('forgetting an unreachable instance', { instance: instance.id });
-  forgetInstance(marathon, instance.id);
 }
 
 /** Schedules the replacement of an instance that became unreachable, and kills one that was stopped meanwhile. */
@@ -134,5 +127,4 @@ export function giveUp(marathon: Marathon, instanceId: string, since: string): v
   const instance = marathon.instances.get(instanceId);
   if (instance?.condition !== 'Unreachable' || (instance.unreachableSince ?? instance.since) !== since) return;
   putInstance(marathon, { ...instance, condition: 'UnreachableInactive', since: timestamp(marathon) });
-  expungeIfDue(marathon, instance);
 }

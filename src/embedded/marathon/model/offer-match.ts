@@ -58,7 +58,9 @@ export interface MatchContext {
  * The placements of existing instances that count for constraints: those with a task of the current configuration.
  * Older ones don't count, so that a new instance may run beside the one that it replaces. An instance that keeps data
  * counts whether it runs or not, but not for one that returns to its own data: scaling down must not keep that away.
- * As in Marathon's TaskLauncherActor.scala, an unreachable instance doesn't count, but an inactive one does.
+ * As in Marathon's TaskLauncherActor.scala, an unreachable instance doesn't count, but an inactive one does, until
+ * it is expunged. Upstream expunges it as soon as that is due. Here it only stops counting then, so that its task
+ * survives if the agent was merely late for a new master.
  * @param next the instance to be placed
  */
 export function constraintPlacements(
@@ -71,7 +73,7 @@ export function constraintPlacements(
     if (!instance.placement || instance.id === next?.id) continue;
     const counts = next?.reservation ? instance.goal === 'Running' : instance.goal !== 'Decommissioned';
     const bound = instance.reservation !== undefined && counts;
-    const isLost = holdsNothing(instance) || instance.condition === 'Unreachable';
+    const isLost = holdsNothing(instance) || instance.condition === 'Unreachable' || isDueForExpunge(instance, app);
     const current = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
     if (bound || current) placed.push(instance.placement);
   }
@@ -232,4 +234,13 @@ export function remainingOffer(offer: Offer, match: OfferMatch): Offer {
     return range.length > 0 ? [{ ...resource, ranges: { range } }] : [];
   });
   return { ...offer, resources };
+}
+
+/** Whether an instance's strategy expunges it as soon as it is inactive, as the default one does. */
+function isDueForExpunge(
+  { condition }: Instance,
+  { unreachableStrategy: strategy }: Parameters<typeof constraintPlacements>[0],
+): boolean {
+  if (condition !== 'UnreachableInactive' || strategy === 'disabled') return false;
+  return strategy.expungeAfterSeconds <= strategy.inactiveAfterSeconds;
 }
