@@ -329,6 +329,7 @@ export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest 
     addresses: config.network.addresses,
     publish: config.network.publish,
     subnet: config.network.subnet,
+    timeoutSeconds: config.timeouts.up,
     programs:
       real.length === 0
         ? undefined

@@ -82,6 +82,8 @@ export interface SiteRequest {
   programs?: readonly ProgramRequest[] | undefined;
   /** Whether the cluster gets another runtime if this one fails here, so that this one needn't try slower ways. */
   canFallBack?: boolean;
+  /** The setting `timeouts.up`, which also limits slow preparations such as the check of a new image. */
+  timeoutSeconds?: number;
 }
 
 export interface ProgramRequest {

@@ -115,7 +115,8 @@ async function reserve(
   // Builds the image in parallel with reserving addresses and ports, and always waits for its end, since it would leave
   // files behind.
   const existing = known && { name: request.cluster, image: known.image };
-  const image = embeddedImage(units, { existing, canFallBack: request.canFallBack });
+  const { canFallBack, timeoutSeconds } = request;
+  const image = embeddedImage(units, { existing, canFallBack, timeoutSeconds });
   const paths = units.paths.cluster(request.cluster);
   const site = reserveInDocker(units.engine, request, known, { paths, claimsFolder, standardPorts });
   await settleAll<unknown>([site, image]);

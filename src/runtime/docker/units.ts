@@ -44,7 +44,7 @@ export function createUnits(engine: Engine, paths: StatePaths, progress = silent
 
 export function embeddedImage(
   units: Units,
-  cluster: Pick<ImageOptions, 'existing' | 'canFallBack'> = {},
+  cluster: Pick<ImageOptions, 'existing' | 'canFallBack' | 'timeoutSeconds'> = {},
 ): Promise<string> {
   const { engine, paths, progress } = units;
   const options = { ...cluster, paths, progress };

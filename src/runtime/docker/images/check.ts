@@ -26,7 +26,8 @@ const server = createServer((_, response) => response.end()).listen(0, '127.0.0.
 /** With `--write-cache`, the node host loads the code of all servers. */
 const command = `sleep 0 && "$0" ${inImage.host} --write-cache /dev/null && exec "$0" --input-type=module -e "$1"`;
 
-const timeoutSeconds = 120;
+/** A shorter limit would reject a working image on a busy machine, so the user's timeout can only extend it. */
+const minTimeoutSeconds = 120;
 
 /** The exit code after SIGKILL, which the kernel sends when memory runs out. */
 const killed = 137;
@@ -36,7 +37,7 @@ const killed = 137;
  * @returns undefined if they work
  * @throws the engine's errors
  */
-export async function checkImage(docker: Docker, image: string): Promise<ImageFailure | undefined> {
+export async function checkImage(docker: Docker, image: string, timeoutSeconds = 0): Promise<ImageFailure | undefined> {
   const container = await createContainer(docker, {
     Image: image,
     Entrypoint: ['/bin/sh', '-c', command, inImage.node, script],
@@ -45,13 +46,13 @@ export async function checkImage(docker: Docker, image: string): Promise<ImageFa
     HostConfig: { ...common(false), NetworkMode: 'none' },
   });
   try {
-    return await run(container);
+    return await run(container, Math.max(timeoutSeconds, minTimeoutSeconds));
   } finally {
     await unlessStatus(removeContainer(container), 404, 409);
   }
 }
 
-async function run(container: Docker.Container): Promise<ImageFailure | undefined> {
+async function run(container: Docker.Container, timeoutSeconds: number): Promise<ImageFailure | undefined> {
   const timeout = AbortSignal.timeout(timeoutSeconds * 1000);
   try {
     await container.start();
@@ -61,7 +62,8 @@ async function run(container: Docker.Container): Promise<ImageFailure | undefine
     const lines = createLineReader()(output).map(({ text }) => text.trim());
     return { reason: causeIn(lines) ?? `it exits with code ${code}`, permanent: code !== killed };
   } catch (error) {
-    if (timeout.aborted) return { reason: `its check timed out after ${timeoutSeconds} s`, permanent: false };
+    if (timeout.aborted)
+      return { reason: `its check timed out after ${timeoutSeconds} s (timeouts.up allows more)`, permanent: false };
     // The engine can't execute the shell.
     const reason = statusOf(error) === undefined ? undefined : /exec:? .*$/.exec(engineMessage(error))?.[0];
     if (reason === undefined) throw error;

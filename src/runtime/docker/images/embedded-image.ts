@@ -50,6 +50,8 @@ export interface ImageOptions {
   existing?: { name: string; image?: string | undefined } | undefined;
   /** Whether the cluster runs as local processes if the image of this machine's programs doesn't work. */
   canFallBack?: boolean | undefined;
+  /** How long the check of a new image may take. */
+  timeoutSeconds?: number | undefined;
 }
 
 /**

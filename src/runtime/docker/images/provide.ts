@@ -120,7 +120,7 @@ async function buildAndCheck(builder: Builder, image: NodeImage): Promise<ImageF
     throw error;
   }
   try {
-    const failure = await checkImage(docker, unchecked);
+    const failure = await checkImage(docker, unchecked, builder.timeoutSeconds);
     const [repo = '', tag = ''] = image.reference.split(':');
     if (!failure) await docker.getImage(unchecked).tag({ repo, tag });
     return failure;
