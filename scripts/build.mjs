@@ -10,7 +10,6 @@ import { build } from 'esbuild';
 import { writeBuildStamp } from './build-stamp.mjs';
 import { bundledPackages } from './bundled-packages.mjs';
 import { buildCachedBundle } from './cached-bundle.mjs';
-import { commandLines } from './command-lines.mjs';
 import { buildConsole } from './console.mjs';
 import { writeLicences } from './licences.mjs';
 import { rehearse } from './rehearsal.mjs';
@@ -49,7 +48,7 @@ const separateForge = {
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
-    buildCachedBundle({ entry: 'src/cli/main.ts', name: 'cli', dist: fresh, earlier: dist, plugins: [commandLines] }),
+    buildCachedBundle({ entry: 'src/cli/main.ts', name: 'cli', dist: fresh, earlier: dist }),
     buildCachedBundle({
       entry: 'src/embedded/node-host/main.ts',
       name: 'node-host',

@@ -1,4 +1,4 @@
-// npm run check: format, lint, types, import rules, unused exports and generated files.
+// npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
 // npm run check:changed: the first four, for what differs from the last commit.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -14,6 +14,7 @@ export const checks = {
   types,
   imports: 'depcruise src --output-type err',
   'unused exports': 'knip --include files,exports,types',
+  'command lines': 'node scripts/check-command-lines.mjs',
   'generated files': 'node scripts/generate.mjs --check',
 };
 

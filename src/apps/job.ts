@@ -13,6 +13,7 @@ import {
   type TaskInfo,
   type TaskStatus,
 } from '../protocols/mesos/types.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { retry, sleep } from '../support/retry.ts';
@@ -161,7 +162,7 @@ async function reportWhyItWaits(
 
 function notPlaced(why: string): DevclusterError {
   return new DevclusterError('deployment', 'JOB_NOT_PLACED', `The job can't be placed: it ${why}`, {
-    hint: 'Ask for less with --cpus and --mem, or make room; `devcluster apps` shows what runs.',
+    hint: adaptCommands('Ask for less with --cpus and --mem, or make room; `devcluster apps` shows what runs.'),
   });
 }
 
@@ -285,7 +286,7 @@ function startJob(
 
 function frameworkOf(user: string, id: string | undefined): FrameworkInfo {
   return {
-    name: 'devcluster job',
+    name: verbatim('devcluster job'),
     user,
     ...(id ? { id: { value: id } } : {}),
     failover_timeout: failoverSeconds,
@@ -338,7 +339,7 @@ function exitCodeOf({ state, message = '', reason }: TaskStatus): number {
   if (/^TASK_(UNREACHABLE|GONE|GONE_BY_OPERATOR|LOST)$/.test(state)) {
     const lost = state === 'TASK_UNREACHABLE' ? "can't be reached" : 'was lost while it ran';
     throw new DevclusterError('deployment', 'JOB_NOT_RUN', `The job's node ${lost}, so its end is unknown`, {
-      hint: 'Run it again, if it may run twice; `devcluster status` shows the nodes.',
+      hint: adaptCommands('Run it again, if it may run twice; `devcluster status` shows the nodes.'),
     });
   }
   throw new DevclusterError(

@@ -4,6 +4,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import type { Credentials } from '../clients/http.ts';
 import type { Stamped } from '../migrations/stored.ts';
 import { thisBuild } from '../support/build.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { makeFolder, readTextIfExists, writeFileAtomic } from '../support/files.ts';
 import { nearest } from '../support/nearest.ts';
@@ -50,7 +51,9 @@ export async function readTargets(file: string): Promise<TargetList> {
     return list;
   } catch (error) {
     throw new DevclusterError('usage', 'TARGETS_DAMAGED', `${file} can't be used: ${messageOf(error)}`, {
-      hint: 'Correct it, or restore it from a backup. Otherwise move it away, which loses its targets and their passwords, and add them again with `devcluster target add`.',
+      hint: adaptCommands(
+        'Correct it, or restore it from a backup. Otherwise move it away, which loses its targets and their passwords, and add them again with `devcluster target add`.',
+      ),
     });
   }
 }
@@ -85,7 +88,7 @@ export function checkTargetUrl(text: string): string {
     throw new DevclusterError('usage', 'BAD_URL', `Marathon is reached by http or https, not by '${url.protocol}'`);
   if (url.username || url.password)
     throw new DevclusterError('usage', 'BAD_URL', 'A password in an address is seen in process lists and logs', {
-      hint: 'Use `devcluster target add NAME URL --user NAME`, which asks for it.',
+      hint: adaptCommands('Use `devcluster target add NAME URL --user NAME`, which asks for it.'),
     });
   url.hash = '';
   url.search = '';
@@ -112,7 +115,7 @@ export function findTarget(list: TargetList, name: string): AppTarget {
       ? `Did you mean ${meant}?`
       : names.length > 0
         ? `There is ${names.join(', ')}.`
-        : `Add it with \`devcluster target add ${name} https://marathon.example.com\`.`,
+        : adaptCommands`Add it with \`devcluster target add ${name} https://marathon.example.com\`.`,
   });
 }
 

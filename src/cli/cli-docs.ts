@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import { globalOptions } from './parse.ts';
 import { type ArgumentSpec, type CommandSpec, commandGroups, type OptionSpec } from './spec.ts';
 
@@ -42,7 +43,7 @@ function linksTo(commands: readonly CommandSpec[]): string {
 
 function section({ name, summary, details, arguments: given = [], options = [], examples = [] }: CommandSpec): string {
   const usage = [name, ...given.map(argumentText), ...(options.length > 0 ? ['[options]'] : [])].join(' ');
-  const parts = [`### ${name}`, sentence(summary), `\`\`\`\ndevcluster ${usage}\n\`\`\``];
+  const parts = [`### ${name}`, sentence(summary), adaptCommands`\`\`\`\ndevcluster ${usage}\n\`\`\``];
   if (given.length > 0) parts.push(argumentTable(given));
   if (options.length > 0) parts.push(optionTable(options));
   if (details) parts.push(details);

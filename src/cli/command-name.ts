@@ -1,4 +1,5 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
+import { joinTemplate, type TemplateTag } from '../support/command-lines.ts';
 import { shellLine, shellWord } from '../support/shell-word.ts';
 
 export interface Invocation {
@@ -24,9 +25,6 @@ export function commandName({ program, cwd, env }: Invocation): string {
   return /^[\w./@+-]+$/.test(shown) ? shown : shellWord(shown);
 }
 
-/** Joins the parts of a template literal. */
-type Tag = (literals: readonly string[], ...values: unknown[]) => string;
-
 /**
  * All texts call the program `devcluster`; this tag adapts the command lines that begin in its literal parts, so that
  * they can be copied. The values between those parts stay as they are.
@@ -39,14 +37,14 @@ export function commandLinesWith(
   commands: readonly string[],
   cluster?: string,
   target?: { name: string; commands: readonly string[] },
-): Tag {
+): TemplateTag {
   const pattern = new RegExp(`(?<![\\w./-]|npx )devcluster (\\[|--help|(?:${commands.join('|')})(?![\\w-]))`, 'g');
   // After `--`, options belong to another program.
   const namesCluster = /^(?:(?! -- )[^`\n])* -c /;
   const namesPlace = /^(?:(?! -- )[^`\n])* (-c|--target) /;
   return (literals, ...values) => {
-    const text = joined(literals, ...values);
-    const withoutValues = joined(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
+    const text = joinTemplate(literals, ...values);
+    const withoutValues = joinTemplate(literals, ...values.map((value) => ' '.repeat(`${value}`.length)));
     return text.replace(pattern, (found, command: string, at: number) => {
       if (!withoutValues.startsWith('devcluster', at)) return found;
       const line = text.slice(at);
@@ -57,18 +55,3 @@ export function commandLinesWith(
     });
   };
 }
-
-const joined: Tag = (literals, ...values) => String.raw({ raw: literals }, ...values);
-
-let current = joined;
-
-/** Sets what `asTyped` does from now on. Constants of modules that are loaded by then keep the plain name. */
-export function useCommandLines(tag: Tag): void {
-  current = tag;
-}
-
-/**
- * The build puts this tag before the literals that name the program; see scripts/command-lines.mjs.
- * @public
- */
-export const asTyped: Tag = (literals, ...values) => current(literals, ...values);

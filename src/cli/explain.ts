@@ -1,6 +1,7 @@
 import { mayBeDone } from '../clients/http.ts';
 import { outageOf } from '../cluster/status.ts';
 import type { Outage } from '../protocols/outage.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { chosenTarget } from './deploying/destination.ts';
 import { findClusterDisk, mayComeFromFullDisk, withFullDisk } from './full-disk.ts';
@@ -30,7 +31,9 @@ function withOutage(error: DevclusterError, outage: Outage | undefined): Devclus
   const [answers = '', ...outcome] = error.message.split('\n');
   const cause = outage.leaderless ? [`${answers.split(': ')[0]}: ${outage.message}`] : [answers, outage.message];
   const message = [...cause, ...outcome].join('\n');
-  const after = mayBeDone(error) ? ' After that, `devcluster apps` shows whether the change was stored.' : '';
+  const after = mayBeDone(error)
+    ? adaptCommands(' After that, `devcluster apps` shows whether the change was stored.')
+    : '';
   return new DevclusterError(error.kind, error.code, message, {
     hint: outage.hint + after,
     details: { ...(error.details as object | undefined), outage },
@@ -49,7 +52,7 @@ async function explainUnreachable(error: unknown, context: CommandContext): Prom
     const units = await runtime.inspect(plan);
     if (units.some(({ state }) => state !== 'stopped')) return withOutage(error, outageOf(plan, units));
     return new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
-      hint: 'Run `devcluster start` first.',
+      hint: adaptCommands('Run `devcluster start` first.'),
       cause: error,
     });
   } catch (failure) {

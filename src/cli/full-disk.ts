@@ -3,6 +3,7 @@ import { mayBeDone } from '../clients/http.ts';
 import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/full-disk.ts';
 import type { RuntimeKind } from '../config/types.ts';
 import { statePaths } from '../runtime/paths.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../support/errors.ts';
 import { openCluster } from './open-cluster.ts';
 import type { CommandContext } from './spec.ts';
@@ -75,10 +76,10 @@ export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
 }
 
 function nextStep(error: Error): string {
-  if (mayBeDone(error)) return 'After that, `devcluster apps` shows whether the change was stored.';
+  if (mayBeDone(error)) return adaptCommands('After that, `devcluster apps` shows whether the change was stored.');
   const { code, details } = error as Partial<DevclusterError>;
   const isAccepted = (details as { deployment?: string } | undefined)?.deployment !== undefined;
   return isAccepted && code !== 'ROLLED_BACK'
-    ? 'Marathon keeps the change and continues with it; `devcluster apps` shows how far it is.'
+    ? adaptCommands('Marathon keeps the change and continues with it; `devcluster apps` shows how far it is.')
     : 'After that, run the command again.';
 }

@@ -5,6 +5,7 @@ import { applyDefaults } from '../config/defaults.ts';
 import { loadConfig } from '../config/load.ts';
 import { settings } from '../config/settings.ts';
 import { adoptDefinitions } from '../operations/definitions/adopt.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { isOpenPipe } from '../support/text-file.ts';
 import type { InitAnswers } from './init-file.ts';
@@ -45,7 +46,7 @@ export async function writeConfigFor(
   const next = variables.length > 0 ? `Set ${[...new Set(variables)].join(', ')} for the secrets, then run` : 'Next';
   context.output.result(
     { file, name, nodes, runtime, engine, samples: false, apps, findings: proposal.unsolved.map(findingToJson) },
-    `Wrote devcluster.yml for ${proposal.appCount} ${proposal.appCount === 1 ? 'app' : 'apps'}. ${next}: devcluster up`,
+    adaptCommands`Wrote devcluster.yml for ${proposal.appCount} ${proposal.appCount === 1 ? 'app' : 'apps'}. ${next}: devcluster up`,
   );
 }
 

@@ -1,5 +1,6 @@
+import { setCommandAdapter } from '../support/command-lines.ts';
 import { DevclusterError, exitCodes, systemCode } from '../support/errors.ts';
-import { commandLinesWith, commandName, useCommandLines } from './command-name.ts';
+import { commandLinesWith, commandName } from './command-name.ts';
 import { commands } from './commands.ts';
 import { formatError, reportOf } from './errors.ts';
 import { loadCommand } from './load-command.ts';
@@ -26,7 +27,7 @@ export async function main(argv: readonly string[]): Promise<never> {
   const names = commands.map(({ name }) => name);
   const withProgram = commandLinesWith(program, names);
   let withCluster = withProgram;
-  useCommandLines(withProgram);
+  setCommandAdapter(withProgram);
   try {
     const request = parseArguments(argv, commands);
     if (request.kind === 'text') {
@@ -38,7 +39,7 @@ export async function main(argv: readonly string[]): Promise<never> {
     ({ json, verbose } = globals);
     // Without -c, the next command would apply to another cluster.
     withCluster = commandLinesWith(program, names, globals.cluster, targetOf(request.options));
-    useCommandLines(withCluster);
+    setCommandAdapter(withCluster);
     // Steps are redrawn until they end. A command that watches doesn't end, so it prints lines.
     const draws = request.options.watch !== true && canBeDrawnOn(process);
     const shown = (progress = await createProgress(globals, color, draws));
@@ -76,9 +77,9 @@ export async function main(argv: readonly string[]): Promise<never> {
   } catch (thrown) {
     await progress?.close();
     // If a separator is missing, what followed -c wasn't meant as a cluster.
-    useCommandLines(withProgram);
+    setCommandAdapter(withProgram);
     const misread = (await import('./missing-separator.ts')).withMissingSeparator(thrown, argv, commands);
-    useCommandLines(withCluster);
+    setCommandAdapter(withCluster);
     const error = misread ?? (context ? await (await import('./explain.ts')).explain(thrown, context) : thrown);
     const report = reportOf(error);
     exitCode = report.exitCode;

@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { shellLine } from '../support/shell-word.ts';
 import { globalOptions } from './parse.ts';
@@ -20,7 +21,7 @@ export function withMissingSeparator(
   if (taken === undefined) return undefined;
   const line = shellLine(argv.toSpliced(start, 0, '--'));
   return new DevclusterError(error.kind, error.code, error.message, {
-    hint: `${taken} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
+    hint: adaptCommands`${taken} was read as an option of devcluster. If it belongs to ${argv[start]}, put -- before that: \`devcluster ${line}\``,
     details: error.details,
     cause: error,
   });

@@ -1,4 +1,5 @@
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { nearest } from '../support/nearest.ts';
 import {
@@ -160,14 +161,14 @@ function wordsOf(argv: readonly string[]): string[] {
 /** Names of our commands in other tools, unless they are similar to ours. */
 const foreignWords = (): Readonly<Record<string, string>> => ({
   create: 'up',
-  delete: 'down` (the cluster) or `devcluster remove',
+  delete: adaptCommands('down` (the cluster) or `devcluster remove'),
   destroy: 'down',
   rm: 'remove',
   ps: 'apps',
   ls: 'list',
   task: 'apps --tasks',
   service: 'apps',
-  marathon: 'deploy` or `devcluster apps',
+  marathon: adaptCommands('deploy` or `devcluster apps'),
   package: 'catalog',
   shell: 'exec',
   config: 'generate config',
@@ -183,10 +184,10 @@ function unknownCommand(word: string, commands: readonly CommandSpec[]): Devclus
   const foreign = foreignWords()[word];
   return new DevclusterError('usage', 'USAGE', `unknown command '${word}'`, {
     hint: foreign
-      ? `Here that is \`devcluster ${foreign}\`.`
+      ? adaptCommands`Here that is \`devcluster ${foreign}\`.`
       : guess
         ? `Did you mean ${guess}?`
-        : 'See `devcluster --help`.',
+        : adaptCommands('See `devcluster --help`.'),
   });
 }
 
@@ -198,7 +199,7 @@ function usageError(
 ): DevclusterError {
   const [message = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
   const guess = /Did you mean (.*)\?/.exec(rest.join(' '))?.[1];
-  const help = command ? `devcluster ${command} --help` : 'devcluster --help';
+  const help = command ? adaptCommands`devcluster ${command} --help` : adaptCommands('devcluster --help');
   const missing = /missing required argument '(.*)'/.exec(message)?.[1];
   const spec = commands.find(({ name }) => name === command)?.arguments?.find(({ name }) => name === missing);
   const wanted = spec && `It is ${spec.choices ? `one of ${spec.choices.join(', ')}` : spec.summary}. `;

@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
 import { basicAuthorization, type HttpCall, type HttpReply, httpCall } from '../support/http-client.ts';
 
@@ -103,7 +104,7 @@ export async function askAny(
     }
   }
   throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${failures.join('; ')}`, {
-    hint: hint ?? 'See `devcluster status`; `devcluster up` repairs what failed.',
+    hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
     ...(unanswered && { details: { unanswered } }),
   });
 }

@@ -25,6 +25,7 @@ import type {
   Task,
 } from '../protocols/marathon/types.ts';
 import { type Cancel, systemClock } from '../support/clock.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, ifFound, valueOr } from '../support/errors.ts';
 import { httpStream } from '../support/http-client.ts';
 import { groupInParts } from './group-parts.ts';
@@ -200,7 +201,7 @@ function encodePath(id: string): string {
   const segments = id.split('/').filter(Boolean);
   if (segments.some((name) => name === '.' || name === '..'))
     throw new DevclusterError('usage', 'BAD_APP_ID', `'${id}' is not the whole path of an app, pod or group`, {
-      hint: 'Name it as `devcluster apps` does, for instance /shop/web.',
+      hint: adaptCommands('Name it as `devcluster apps` does, for instance /shop/web.'),
     });
   return segments.map((segment) => `/${encodeURIComponent(segment)}`).join('');
 }
@@ -225,7 +226,10 @@ export function marathonError(
   const message = [explainMessage(body.message), ...fields].join('\n');
   const details = { status, ...body };
   if (status === 404)
-    return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', message, { hint: 'See `devcluster apps`.', details });
+    return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', message, {
+      hint: adaptCommands('See `devcluster apps`.'),
+      details,
+    });
   if (status === 409)
     return new DevclusterError(
       'conflict',
@@ -242,7 +246,7 @@ export function marathonError(
       status === 401
         ? `Marathon requires authentication (401${body.message ? `: ${body.message}` : ''})`
         : `Marathon doesn't permit this to you (403${body.message ? `: ${body.message}` : ''})`,
-      { hint: 'Give a user and password, or a token, with `devcluster target add`.', details },
+      { hint: adaptCommands('Give a user and password, or a token, with `devcluster target add`.'), details },
     );
   // The original answers 500 to an operator in small letters.
   if (status < 500 || /^illegal constraint specification/.test(body.message))
@@ -272,9 +276,13 @@ export function adviceOn(refusal: string, path: string): string {
       : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${orDcos}`;
   }
   if (/persistent volumes (?:configured may not|can not be) change/i.test(refusal))
-    return 'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.';
+    return adaptCommands(
+      'Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On embedded agents, which have a trash, you can also remove it, deploy it again, and get the data back with `devcluster trash restore`.',
+    );
   if (/acceptedResourceRoles can only contain/.test(refusal))
-    return 'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.';
+    return adaptCommands(
+      'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
+    );
   if (/got \*, expected one of: \[slave_public/.test(refusal))
     return 'This Marathon has the role slave_public, as on DC/OS. Deploy the app again, from a definition without `role`.';
   if (/expected, not "\$/.test(refusal)) return shellVariables;
@@ -353,7 +361,7 @@ async function* readEvents(
   if (signal.aborted) return;
   if (!stream)
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'No Marathon serves its event stream', {
-      hint: endpoint.hint ?? 'See `devcluster status`; `devcluster up` repairs what failed.',
+      hint: endpoint.hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
       cause: failure,
     });
   const stopAsking = endWhenDeposed(endpoint, stream);

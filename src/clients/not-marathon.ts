@@ -1,4 +1,5 @@
 /** Recognises responses that come from something else at Marathon's address, such as a login page. */
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { HttpReply } from '../support/http-client.ts';
 
@@ -16,7 +17,9 @@ export function assertFromMarathon(method: string, path: string, reply: HttpRepl
     'NOT_MARATHON',
     `${base} answers with ${response}${redirected}, not as a Marathon`,
     {
-      hint: "Name the URL of Marathon's API, under which /v2/info answers. If it needs a login or a proxy, use `devcluster target add NAME URL` with --user, --token or --proxy.",
+      hint: adaptCommands(
+        "Name the URL of Marathon's API, under which /v2/info answers. If it needs a login or a proxy, use `devcluster target add NAME URL` with --user, --token or --proxy.",
+      ),
     },
   );
 }

@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { MarathonClient } from './marathon.ts';
@@ -6,7 +7,7 @@ import type { MarathonClient } from './marathon.ts';
 export function noAnswerWithin(service: string, timeoutMs: number): DevclusterError {
   const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
-    hint: 'Check that it runs, on a cluster with `devcluster status`, or allow more time.',
+    hint: adaptCommands('Check that it runs, on a cluster with `devcluster status`, or allow more time.'),
   });
 }
 

@@ -3,6 +3,7 @@ import { presentIn } from '../config/present.ts';
 import type { ClusterConfig, Engine, RuntimeKind } from '../config/types.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 import { type Component, components } from '../protocols/components.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { ClusterRecord } from './record.ts';
 
@@ -110,10 +111,10 @@ function refuseSmallerAgents(record: ClusterRecord, config: ClusterConfig): void
 }
 
 const keepingData = (name: string) =>
-  `Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`;
+  adaptCommands`Run \`devcluster down --keep-data -c ${name}\`, then this command again; its apps and their data are kept.`;
 
 const losingData = (name: string) =>
-  `Undo that change, or use another name with -c. This cluster can only get it after \`devcluster down -c ${name}\`, which deletes its data for good.`;
+  adaptCommands`Undo that change, or use another name with -c. This cluster can only get it after \`devcluster down -c ${name}\`, which deletes its data for good.`;
 
 function conflict(name: string, madeWith: string, asked: string, hint = losingData(name)): DevclusterError {
   return new DevclusterError(

@@ -2,6 +2,7 @@ import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
 import { type EngineSurvey, surveyEngine } from '../runtime/docker/engine/survey.ts';
 import { createRuntime } from '../runtime/index.ts';
 import type { Runtime } from '../runtime/types.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { Progress } from '../support/progress.ts';
 import { probe } from './readiness/probes.ts';
@@ -63,11 +64,11 @@ async function noSuchCluster(context: ClusterContext, name: string, isKept: bool
   const others = clusters.filter((other) => other !== name);
   const hint =
     others.length > 0
-      ? `Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
-      : 'Create it with `devcluster up`.';
+      ? adaptCommands`Existing clusters: ${others.join(', ')}. Choose one with -c, or create this one with \`devcluster up -c ${name}\`.`
+      : adaptCommands('Create it with `devcluster up`.');
   const message = isKept ? `The cluster '${name}' is down` : `There is no cluster '${name}'`;
   return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', message, {
-    hint: isKept ? `Its data is kept: \`devcluster up -c ${name}\` starts it with that.` : hint,
+    hint: isKept ? adaptCommands`Its data is kept: \`devcluster up -c ${name}\` starts it with that.` : hint,
     details: { cluster: name, clusters },
   });
 }

@@ -1,3 +1,4 @@
+import { verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { removeAbandoned } from '../support/lock.ts';
 import { inStep } from '../support/progress.ts';
@@ -22,7 +23,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
   return withClusterLock(
     records.paths,
     name,
-    { doing: 'devcluster down', wait: options.wait, signal: context.signal, freesSpace: true },
+    { doing: verbatim('devcluster down'), wait: options.wait, signal: context.signal, freesSpace: true },
     async () => {
       if (options.onlyIf && !(await options.onlyIf())) return false;
       const isListed = (await records.names()).includes(name);

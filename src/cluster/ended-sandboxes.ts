@@ -1,6 +1,7 @@
 import { servicesOf } from '../plan/services.ts';
 import type { NodePlan } from '../plan/types.ts';
 import { type EndedSandboxes, endedSandboxesPath } from '../protocols/budgets.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { messageOf, systemCode } from '../support/errors.ts';
 import { httpJson } from '../support/http-client.ts';
 import type { ClusterContext } from './context.ts';
@@ -75,7 +76,8 @@ async function askAgent(node: NodePlan, signal: AbortSignal): Promise<NodeSandbo
     const url = `http://${host}:${port}${endedSandboxesPath}${query}`;
     const { status, json, text } = await httpJson<EndedSandboxes>(url, { method, timeoutMs: workMs, signal });
     if (status === 200 && json) return json;
-    if (status === 404) throw new Error('the agent is of an older devcluster, which `devcluster up` replaces');
+    if (status === 404)
+      throw new Error(adaptCommands('the agent is of an older devcluster, which `devcluster up` replaces'));
     throw new Error(`the agent answered ${status}: ${text.trim().slice(0, 200)}`);
   };
   await httpJson(`http://${host}:${port}/health`, { timeoutMs: answerMs, signal });

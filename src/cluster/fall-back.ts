@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../support/errors.ts';
 import { type Choice, chooseRuntimeAndEngine } from './choose.ts';
 import type { ClusterRecord } from './record.ts';
@@ -30,6 +31,8 @@ export function insteadOfDocker(
 /** @throws DevclusterError when the configuration needs Docker */
 function withoutDocker({ config }: ClusterRecord, error: DevclusterError): Choice {
   const next =
-    error.code === 'IMAGE_UNUSABLE' ? 'see `devcluster doctor`' : 'use --runtime docker to see how to solve it';
+    error.code === 'IMAGE_UNUSABLE'
+      ? adaptCommands('see `devcluster doctor`')
+      : 'use --runtime docker to see how to solve it';
   return chooseRuntimeAndEngine(config, { available: false, reason: `${error.message}; ${next}`, error });
 }

@@ -1,6 +1,7 @@
 import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { adaptCommands } from '../support/command-lines.ts';
 import { systemCode } from '../support/errors.ts';
 import { sizeText } from '../support/size-text.ts';
 
@@ -47,9 +48,9 @@ export function describeFullDisk({ path, lacks }: FullDisk): string {
 /** Users who look for space in the cluster's own folder would delete its apps and volumes. */
 export function fullDiskHint({ path, lacks, trashBytes }: FullDisk): string {
   const trash = trashBytes
-    ? ` The trash has ${sizeText(trashBytes)} of removed apps' data: \`devcluster trash\` lists it, and \`devcluster trash empty APP\` deletes an app's for good.`
+    ? adaptCommands` The trash has ${sizeText(trashBytes)} of removed apps' data: \`devcluster trash\` lists it, and \`devcluster trash empty APP\` deletes an app's for good.`
     : '';
   const action =
     lacks === 'space' ? 'Free some space on that disk' : 'Remove unneeded files from that disk (`df -i` shows inodes)';
-  return `${action}, but delete nothing in ${path} by hand; \`devcluster prune\` offers what can go there.${trash} Running nodes then recover by themselves.`;
+  return adaptCommands`${action}, but delete nothing in ${path} by hand; \`devcluster prune\` offers what can go there.${trash} Running nodes then recover by themselves.`;
 }

@@ -1,5 +1,6 @@
 import type { NodePlan } from '../plan/types.ts';
 import type { Runtime, UnitStatus } from '../runtime/types.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { inStep } from '../support/progress.ts';
 import { settleAll } from '../support/settle.ts';
@@ -54,7 +55,8 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
       if (wider === options) await stopParts(context, cluster, options);
       await startParts(context, cluster, wider);
     } catch (error) {
-      if (context.signal.aborted) context.progress.warn('interrupted: `devcluster start` starts what is stopped now');
+      if (context.signal.aborted)
+        context.progress.warn(adaptCommands('interrupted: `devcluster start` starts what is stopped now'));
       throw error;
     }
     return inPhase(cluster.record, 'up', options);
@@ -118,7 +120,7 @@ async function change(
 ): Promise<LifecycleResult> {
   await refuseOthersFolder(context.records.paths);
   const lock = {
-    doing: `devcluster ${doing}`,
+    doing: verbatim`devcluster ${doing}`,
     wait: options.wait,
     signal: context.signal,
     freesSpace: doing === 'stop',
@@ -199,6 +201,6 @@ async function startParts(
 
 function pausedError(node: NodePlan): DevclusterError {
   return new DevclusterError('conflict', 'NODE_PAUSED', `${node.name} is paused`, {
-    hint: `Run \`devcluster node resume ${node.name}\` first.`,
+    hint: adaptCommands`Run \`devcluster node resume ${node.name}\` first.`,
   });
 }

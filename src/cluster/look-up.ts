@@ -5,6 +5,7 @@ import type { ClusterPlan, Site } from '../plan/types.ts';
 import { type DnsReply, parseDnsServer, queryDns } from '../protocols/dns-query.ts';
 import { isDcosName, isExtraName } from '../protocols/extra-names.ts';
 import { readSettings } from '../protocols/server-settings.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { mayLackUdp } from './udp-check.ts';
 
@@ -36,7 +37,7 @@ export async function lookUp(cluster: Cluster, name: string, type: RecordType): 
       await askOwn();
     } catch (error) {
       const message = `No DNS answer for ${name} ${type}: Mesos-DNS at ${address} doesn't answer`;
-      const hint = 'See `devcluster status`.';
+      const hint = adaptCommands('See `devcluster status`.');
       failure = isForwarded(plan, name)
         ? new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { hint, cause: error })
         : error;
@@ -57,7 +58,9 @@ export function explainFailure(cluster: Cluster, name: string, rcode: string): s
   if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
   if (!forwardingOf(plan).enabled)
     return site.resolvers?.length === 0
-      ? 'Mesos-DNS forwards no names: at the last `up`, this machine had no nameserver that containers can use (IPv4, not loopback). Run `devcluster up` when it has one, or set network.resolvers.'
+      ? adaptCommands(
+          'Mesos-DNS forwards no names: at the last `up`, this machine had no nameserver that containers can use (IPv4, not loopback). Run `devcluster up` when it has one, or set network.resolvers.',
+        )
       : 'Mesos-DNS forwards no names: externalOn is false in its flags.';
   const { upstream, hint } = describeUpstream(cluster, name);
   return `Mesos-DNS works, but got no usable answer from ${upstream}. ${hint}`;
@@ -66,7 +69,7 @@ export function explainFailure(cluster: Cluster, name: string, rcode: string): s
 function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
   const { dcos, aliases = {} } = forwardingOf(plan).extraNames ?? {};
   if (Object.hasOwn(aliases, name))
-    return `${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
+    return adaptCommands`${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
   if (!dcos && isDcosName(name))
     return "DC/OS' names need `platform: dcos` in devcluster.yml, and the embedded Mesos-DNS.";
   return undefined;
@@ -83,7 +86,12 @@ function describeUpstream({ plan, site }: Cluster, name: string): { upstream: st
     };
   const upstream = servers.join(', ');
   return !ofZone && upstream === site.resolvers?.join(', ')
-    ? { upstream, hint: "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers." }
+    ? {
+        upstream,
+        hint: adaptCommands(
+          "Check this machine's network. If it has changed, `devcluster up` takes its new nameservers.",
+        ),
+      }
     : { upstream, hint: "Check this machine's network, and the resolvers in devcluster.yml." };
 }
 

@@ -1,4 +1,5 @@
 import type { UnitDefect, UnitFailure } from '../runtime/types.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 
 /** Why a node has ended without being stopped; the last time, if it runs again. */
 export interface NodeFailure {
@@ -32,7 +33,7 @@ function whatHappened({ cause, restart, time, count = 1, exitCode }: UnitFailure
       return `crashed${often}${when}${after || ' and stays down'}`;
     }
     case 'killed':
-      return 'was killed by `devcluster node kill`';
+      return adaptCommands('was killed by `devcluster node kill`');
     case 'out-of-memory':
       return `was killed for lack of memory${after}`;
     case 'machine-restarted':
@@ -51,9 +52,12 @@ function hintFor(node: string, { cause, restart, error = '' }: UnitFailure): str
   return [
     /ENOSPC|EDQUOT/.test(error) && 'The disk was full: free some space.',
     /EMFILE|ENFILE/.test(error) && 'The limit on open files was reached: see `ulimit -Hn`.',
-    (cause === 'internal-error' || cause === 'unknown') && `See \`devcluster logs ${node}\`.`,
-    restart === 'none' && `\`devcluster start ${node}\` starts it${cause === 'removed' ? '' : ' with its data'}.`,
-    restart === 'pending' && cause === 'out-of-memory' && '`devcluster doctor` shows how much memory Docker has.',
+    (cause === 'internal-error' || cause === 'unknown') && adaptCommands`See \`devcluster logs ${node}\`.`,
+    restart === 'none' &&
+      adaptCommands`\`devcluster start ${node}\` starts it${cause === 'removed' ? '' : ' with its data'}.`,
+    restart === 'pending' &&
+      cause === 'out-of-memory' &&
+      adaptCommands('`devcluster doctor` shows how much memory Docker has.'),
   ]
     .filter(Boolean)
     .join(' ');

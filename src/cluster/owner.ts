@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { bootId, identify, isAlive, type ProcessIdentity } from '../support/process.ts';
 
@@ -40,7 +41,7 @@ export function refuseOtherOwner(
 ): void {
   if (!owner || !found || found.owner?.id === owner.id) return;
   throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `There is already a cluster '${found.name}'`, {
-    hint: `A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${found.name}\` would delete that cluster's data.`,
+    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${found.name}\` would delete that cluster's data.`,
     details: { cluster: found.name },
   });
 }

@@ -1,6 +1,7 @@
 import { hasService, servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
 import { type Component, components } from '../protocols/components.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { nearest } from '../support/nearest.ts';
 
@@ -18,7 +19,7 @@ export function findParts(plan: ClusterPlan, text: string | undefined): Part[] {
   if (text === undefined) return plan.nodes.map((node) => ({ node }));
   if (text.startsWith('/'))
     throw new DevclusterError('usage', 'USAGE', `${text} is an app, but this command is for nodes and services`, {
-      hint: `For apps, use \`devcluster restart-app ${text}\` or \`devcluster scale ${text} 0\`.`,
+      hint: adaptCommands`For apps, use \`devcluster restart-app ${text}\` or \`devcluster scale ${text} 0\`.`,
     });
   const [first = '', second] = text.split('/', 2);
   if (second === undefined && isComponent(first))

@@ -8,6 +8,7 @@ import type { Stamped } from '../migrations/stored.ts';
 import type { ClusterPlan, NodeSite, Site } from '../plan/types.ts';
 import { type StatePaths, statePaths } from '../runtime/paths.ts';
 import { type Build, describeBuild, thisBuild } from '../support/build.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
 import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '../support/files.ts';
 import { removeTree } from '../support/remove-tree.ts';
@@ -136,7 +137,7 @@ function parse(text: string, name: string, file: string): ClusterRecord {
 }
 
 function tooNew(name: string, by: Build | undefined): DevclusterError {
-  const maker = by ? `devcluster ${describeBuild(by)}` : 'a newer devcluster';
+  const maker = by ? adaptCommands`devcluster ${describeBuild(by)}` : 'a newer devcluster';
   return new DevclusterError('unexpected', 'RECORD_TOO_NEW', `The cluster '${name}' was last changed by ${maker}`, {
     hint: `This is ${describeBuild(thisBuild())}, which can't read its record: use that version, or a newer one.`,
   });
@@ -148,7 +149,7 @@ function unreadable(name: string, file: string, why: string): DevclusterError {
     'RECORD_DAMAGED',
     `The record of '${name}' can't be read: ${why} (${file})`,
     {
-      hint: `Restore that file from a backup if there is one. \`devcluster down -c ${name}\` removes the cluster with all of its data.`,
+      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name}\` removes the cluster with all of its data.`,
     },
   );
 }

@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FoundCluster } from '../runtime/types.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
 import { down } from './down.ts';
@@ -93,7 +94,7 @@ async function reasonOf(context: ClusterContext, name: string): Promise<Reason |
   }
 }
 
-const restoredBy = (name: string) => ` (\`devcluster up -c ${name}\` would repair it)`;
+const restoredBy = (name: string) => adaptCommands` (\`devcluster up -c ${name}\` would repair it)`;
 
 async function volumesOf(
   context: ClusterContext,
@@ -116,6 +117,6 @@ async function hasPersistentVolumes({ records }: ClusterContext, name: string): 
 }
 
 async function isIdle({ records }: ClusterContext, name: string): Promise<boolean> {
-  const options = { doing: 'devcluster prune', wait: false, freesSpace: true };
+  const options = { doing: verbatim('devcluster prune'), wait: false, freesSpace: true };
   return withClusterLock(records.paths, name, options, async () => true).catch(() => false);
 }

@@ -2,6 +2,7 @@ import { nodeOf } from '../plan/services.ts';
 import type { ClusterPlan, UnitPlan } from '../plan/types.ts';
 import type { UnitStatus } from '../runtime/types.ts';
 import { describeBuild, thisBuild } from '../support/build.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import type { Progress } from '../support/progress.ts';
 import { settleAll } from '../support/settle.ts';
 import { defects } from './node-failure.ts';
@@ -42,7 +43,9 @@ export function findRenewals(
           { unit, title: `Restarting ${unit.id}: ${defects[defect]}`, isUnreachable: defect === 'no-control-socket' },
         ];
       if (age === 'newer' || (!age && !changed.includes(unit.id))) return [];
-      const reason = changed.includes(unit.id) ? 'its new configuration' : `devcluster ${describeBuild(thisBuild())}`;
+      const reason = changed.includes(unit.id)
+        ? 'its new configuration'
+        : adaptCommands`devcluster ${describeBuild(thisBuild())}`;
       return [{ unit, title: `Restarting ${unit.id} with ${reason}` }];
     }),
   };

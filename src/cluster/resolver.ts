@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { readTextIfExists } from '../support/files.ts';
 import type { ClusterContext } from './context.ts';
@@ -116,7 +117,7 @@ export function findResolver(): ResolverKind {
     'NO_RESOLVER',
     'This machine has no resolver that can use another server for one domain',
     {
-      hint: `Supported are ${resolverKinds.join(', ')}; --for NAME --print shows the commands for one of them. \`devcluster dns\` asks the cluster itself.`,
+      hint: adaptCommands`Supported are ${resolverKinds.join(', ')}; --for NAME --print shows the commands for one of them. \`devcluster dns\` asks the cluster itself.`,
     },
   );
 }
@@ -142,7 +143,7 @@ export async function warnOfLostResolver(
   const installed = await installedResolver(records, cluster);
   if (installed && !(await isResolverActive(installed)))
     progress.warn(
-      `${installed.kind} no longer resolves names in '${installed.domain}', as happens after a reboot. Run \`devcluster resolver install\` again, or \`devcluster resolver remove\``,
+      adaptCommands`${installed.kind} no longer resolves names in '${installed.domain}', as happens after a reboot. Run \`devcluster resolver install\` again, or \`devcluster resolver remove\``,
     );
 }
 
@@ -165,7 +166,7 @@ export async function installResolver(context: ClusterContext, setup: ResolverSe
     'RESOLVER_NOT_TOLD',
     `${setup.kind} could not be set up for the cluster's DNS names`,
     {
-      hint: 'It needs root. `devcluster resolver install --print` shows the commands.',
+      hint: adaptCommands('It needs root. `devcluster resolver install --print` shows the commands.'),
     },
   );
 }

@@ -11,6 +11,7 @@ import { type Component, components, type EndpointName, portsOf, portTable } fro
 import { findOutage, type LostNodes, type Outage } from '../protocols/outage.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { describeOverload } from '../support/attentive-clock.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { clientsOf } from './clients.ts';
 import type { ClusterContext } from './context.ts';
 import { credentialsOf } from './credentials.ts';
@@ -262,7 +263,8 @@ async function observe(
 
 /** Sentences about who can use a cluster, by choice or because it can't be prevented, if not simply its owner. */
 export function accessNotesOf({ config, plan }: Pick<PlannedRecord, 'config' | 'plan'>, runtime: Runtime): string[] {
-  if (credentialsOf(plan)) return ['Clients need a user and a password: `devcluster env` prints addresses with both.'];
+  if (credentialsOf(plan))
+    return [adaptCommands('Clients need a user and a password: `devcluster env` prints addresses with both.')];
   if (config.network.share) return ['Everybody who reaches its ports may use this cluster (network.share).'];
   return runtime.accessNotes?.(plan) ?? [];
 }
@@ -348,7 +350,9 @@ function warningOf(
   const troubles = services.flatMap(({ health }) => (health.ready ? (health.troubles ?? []) : []));
   const lost = own.flatMap(({ defect, other }) => {
     if (!defect) return [];
-    return other ? defects[defect] : `${defects[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
+    return other
+      ? defects[defect]
+      : adaptCommands`${defects[defect]}; \`devcluster up\` repairs that and keeps tasks and data`;
   });
   const warnings = [describeOverload('this node', lostMs) ?? [], troubles, lost, others].flat();
   return warnings.length === 0 ? {} : { warning: warnings.join('; ') };

@@ -9,6 +9,7 @@ import {
   removeSandboxes,
 } from '../protocols/mesos/ended-sandboxes.ts';
 import { findTaskRecords } from '../protocols/mesos/task-processes.ts';
+import { verbatim } from '../support/command-lines.ts';
 import { isAlive } from '../support/process.ts';
 import type { ClusterContext } from './context.ts';
 import { withClusterLock } from './lock.ts';
@@ -42,7 +43,7 @@ export async function stoppedSandboxes(context: ClusterContext, name: string, no
   const sizes = new Map<string, number>();
   for (const batch of batchesOf(ended, signal))
     for (const [directory, bytes] of await measure(batch, signal)) sizes.set(directory, bytes);
-  const lock = { doing: 'devcluster prune', wait: false, freesSpace: true };
+  const lock = { doing: verbatim('devcluster prune'), wait: false, freesSpace: true };
   const remove = async () => {
     if (!(await isStoppedHere(context, name))) throw new Error('the cluster was started or removed meanwhile');
     return removeAll(workDir, sizes, signal);

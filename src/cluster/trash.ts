@@ -3,6 +3,7 @@ import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
 import { deleteEntry, measureEntry, readEntries } from '../protocols/mesos/trash-folder.ts';
 import { type Swap, type TrashContent, type TrashEntry, trashPath } from '../protocols/trash.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { httpCall, httpJson, httpStream } from '../support/http-client.ts';
 import { retry } from '../support/retry.ts';
@@ -110,7 +111,7 @@ export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntr
 }
 
 async function change({ node, url }: NodeTrash, method: string, path: string, json: unknown, signal: AbortSignal) {
-  const hint = 'See `devcluster status`.';
+  const hint = adaptCommands('See `devcluster status`.');
   const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workMs, signal }).catch(
     (cause: unknown) => {
       signal.throwIfAborted();

@@ -1,5 +1,6 @@
 import type { ClusterPlan } from '../plan/types.ts';
 import { parseDnsServer, queryDns } from '../protocols/dns-query.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 
 /** Whether Docker publishes the cluster's ports. If it runs in a virtual machine, they may then carry only TCP. */
 export function mayLackUdp({ runtime, portForwarder }: ClusterPlan): boolean {
@@ -18,6 +19,8 @@ export async function describeMissingUdp(plan: ClusterPlan): Promise<{ title: st
   if (!(await responds('tcp')) || (await responds('udp'))) return undefined;
   return {
     title: "Docker doesn't forward UDP to this machine, so Mesos-DNS answers here only over TCP (dig +tcp)",
-    hint: "Tasks and `devcluster dns` aren't affected, but this machine's resolver needs UDP. Colima forwards it when started with --port-forwarder grpc.",
+    hint: adaptCommands(
+      "Tasks and `devcluster dns` aren't affected, but this machine's resolver needs UDP. Colima forwards it when started with --port-forwarder grpc.",
+    ),
   };
 }

@@ -1,4 +1,5 @@
 import { readdir } from 'node:fs/promises';
+import { adaptCommands } from '../support/command-lines.ts';
 import { messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
 import { down } from './down.ts';
@@ -70,5 +71,5 @@ export async function undoUp(
 
 /** The command that removes what an `up` has created, and no data from before. */
 export function downCommand(name: string, existing: Existing): string {
-  return `devcluster down${existing === 'nothing' ? '' : ' --keep-data'} -c ${name}`;
+  return adaptCommands`devcluster down${existing === 'nothing' ? '' : ' --keep-data'} -c ${name}`;
 }

@@ -6,6 +6,7 @@ import type { ClusterConfig, Engine } from '../config/types.ts';
 import { makePlan } from '../plan/plan.ts';
 import type { ClusterPlan, NodeSite, Site } from '../plan/types.ts';
 import type { PullPolicy, Runtime, SiteRequest, UnitStatus } from '../runtime/types.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { settleAll } from '../support/settle.ts';
 import { trace } from '../support/trace.ts';
@@ -61,7 +62,7 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
   const { records } = context;
   const { name } = options.loaded.config;
   await refuseOthersFolder(records.paths);
-  const lock = { doing: 'devcluster up', wait: options.wait, signal: context.signal };
+  const lock = { doing: verbatim('devcluster up'), wait: options.wait, signal: context.signal };
   return withClusterLock(records.paths, name, lock, async () => {
     trace('lock held');
     const begun = performance.now();
@@ -89,7 +90,7 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
       if (existing !== 'cluster' && !options.keepFailed) await rollBack(context, record, existing);
       else if (record.phase === 'creating')
         context.progress.warn(
-          `kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`${downCommand(name, existing)}\``,
+          adaptCommands`kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`${downCommand(name, existing)}\``,
         );
       throw error;
     }
@@ -276,7 +277,9 @@ async function findPlaces(
     context.progress.note(instead.explanation);
     await runtime
       .remove(record.name, { keepData: false })
-      .catch(() => context.progress.warn('something may be left in Docker, which `devcluster prune` removes'));
+      .catch(() =>
+        context.progress.warn(adaptCommands('something may be left in Docker, which `devcluster prune` removes')),
+      );
     await context.records.write(instead.record);
     return findPlaces(context, instead.record, lives);
   }

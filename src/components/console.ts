@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { presentIn } from '../config/present.ts';
 import { componentsOf, portsOf, portTable } from '../protocols/components.ts';
 import { type ConsoleNode, type ConsoleSettings, settingsForConsole } from '../protocols/console.ts';
+import { verbatim } from '../support/command-lines.ts';
 import { httpCall } from '../support/http-client.ts';
 import { type ComponentContext, clusterEngine, programOf, publishedAddress, servicePlan, zkHosts } from './context.ts';
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
@@ -47,7 +48,8 @@ function settingsOf(context: ComponentContext): ConsoleSettings {
       ...(balancerAt ? { balancerAt } : {}),
       consoles: nearestFirst.map((node) => publishedAddress(node, 'console')),
       faults:
-        runtime === 'process' || 'Nodes that are containers are killed, paused and cut off by `devcluster node` only.',
+        runtime === 'process' ||
+        verbatim('Nodes that are containers are killed, paused and cut off by `devcluster node` only.'),
     },
     marathon: inCluster('marathon'),
     mesos: inCluster('mesos-master'),

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { type Budgets, defaultBudgets } from '../protocols/budgets.ts';
 import { formatRanges, mergeRanges } from '../protocols/mesos/ranges.ts';
 import { toVariables } from '../protocols/server-settings.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { httpJson } from '../support/http-client.ts';
 import {
   type ComponentContext,
@@ -230,12 +231,16 @@ const signs: readonly Sign[] = [
   {
     code: 'AGENT_WITHOUT_CGROUPS',
     text: /Failed to find a mounted cgroups hierarchy|cgroups? ?v2 is (mandatory|required)|Failed to (determine|prepare|create) .*cgroup/i,
-    hint: "This Mesos can't work with the cgroups of the Docker host. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or --engine embedded; `devcluster doctor` shows which it has.",
+    hint: adaptCommands(
+      "This Mesos can't work with the cgroups of the Docker host. On cgroup v2 use the set 'clusterd' (images.set), on v1 'apache', or --engine embedded; `devcluster doctor` shows which it has.",
+    ),
   },
   {
     code: 'AGENT_CHANGED',
     text: /Configuration change not permitted under|Incompatible agent info detected/,
-    hint: 'An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had, or start over without its data: `devcluster down`, then `devcluster up`.',
+    hint: adaptCommands(
+      'An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had, or start over without its data: `devcluster down`, then `devcluster up`.',
+    ),
   },
 ];
 

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode, valueOr } from '../support/errors.ts';
 import { readTextFile } from '../support/text-file.ts';
 import { settingRows } from './settings.ts';
@@ -72,7 +73,7 @@ async function readText(path: string, absent: readonly string[]): Promise<string
   } catch (error) {
     if (absent.includes(systemCode(error) ?? '')) return undefined;
     throw new DevclusterError('usage', 'CONFIG_UNREADABLE', `${path} can't be read: ${messageOf(error)}`, {
-      hint: 'A configuration is a text file in YAML; `devcluster init` writes one to begin with.',
+      hint: adaptCommands('A configuration is a text file in YAML; `devcluster init` writes one to begin with.'),
       cause: error,
     });
   }

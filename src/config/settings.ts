@@ -1,5 +1,6 @@
 import { defaultBudgets } from '../protocols/budgets.ts';
 import { components } from '../protocols/components.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { clusterNamePattern, clusterNameRule, registryPattern, registryRule } from './names.ts';
 import { imageSetNames, type RawConfig } from './types.ts';
 
@@ -197,8 +198,9 @@ export const settings = {
   'network.credentials': {
     kind: 'boolean',
     default: false,
-    description:
+    description: adaptCommands(
       'Whether clients need a user and a password, which devcluster makes and `devcluster env` prints; for local processes',
+    ),
   },
   'network.pages': {
     kind: 'texts',

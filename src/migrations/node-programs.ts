@@ -1,4 +1,5 @@
 import { type Build, describeBuild, thisBuild } from '../support/build.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 
 /**
  * A running node whose program isn't that of this build.
@@ -26,7 +27,7 @@ export function programOfUnitFile(settings: object): OtherProgram | undefined {
 
 /** What a status says about such a node. */
 export function describeOther({ age, build }: OtherProgram): string {
-  const program = build ? `devcluster ${describeBuild(build)}` : 'an earlier devcluster';
+  const program = build ? adaptCommands`devcluster ${describeBuild(build)}` : 'an earlier devcluster';
   if (age === 'newer') return `it runs ${program}, which is newer than this one`;
-  return `it runs ${program}; \`devcluster up\` replaces it by ${describeBuild(thisBuild())}`;
+  return adaptCommands`it runs ${program}; \`devcluster up\` replaces it by ${describeBuild(thisBuild())}`;
 }

@@ -7,6 +7,7 @@ import { isFailedDeployment } from '../apps/deployments/deployment.ts';
 import { isInRepository } from '../config/entry-names.ts';
 import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
+import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { withLock } from '../support/lock.ts';
 import type { OperationContext } from './context.ts';
@@ -87,8 +88,8 @@ async function deployEntry(
     if (!isNew && !(isApp && wasChanged)) throw error;
     if (isNew) await (isApp ? marathon.removeApp : marathon.removeGroup)(id, { force: true });
     const hint = isNew
-      ? 'It was removed again. `devcluster catalog show` names the options of an entry.'
-      : `\`devcluster rollback ${id}\` goes back to its earlier options, and keeps its data.`;
+      ? adaptCommands('It was removed again. `devcluster catalog show` names the options of an entry.')
+      : adaptCommands`\`devcluster rollback ${id}\` goes back to its earlier options, and keeps its data.`;
     throw new DevclusterError(kind, code, message, { hint, details, cause: error });
   }
 }
@@ -135,7 +136,7 @@ export async function addEntry(
   const found = await findEntry(context, destination, text, wish);
   await confirm?.(found);
   const { id, isNew } = found;
-  return inTurn(context, destination, { ...options, id, doing: 'devcluster catalog add' }, async () => {
+  return inTurn(context, destination, { ...options, id, doing: verbatim('devcluster catalog add') }, async () => {
     // What it was prepared for may have been removed or added meanwhile.
     const isThere = installedAs(await destination.marathon.apps(), id) !== undefined;
     if (!isThere && !isNew)

@@ -15,6 +15,7 @@ import type { ClusterPlan } from '../plan/types.ts';
 import type { MarathonInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { readCertificates } from '../support/certificates.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../support/errors.ts';
 import { hideUriCredentials } from '../support/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
@@ -88,10 +89,10 @@ export async function targetEndpoint(context: OperationContext, target: AppTarge
   const { url, credentials, caFile, proxy } = target;
   const aboutProxy = proxy
     ? `It is reached through the proxy ${hideUriCredentials(proxy)}.`
-    : `http_proxy and https_proxy are ignored; \`devcluster target add NAME ${url} --proxy URL\` sets a proxy.`;
+    : adaptCommands`http_proxy and https_proxy are ignored; \`devcluster target add NAME ${url} --proxy URL\` sets a proxy.`;
   return {
     urls: [url],
-    hint: `Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${aboutProxy}`,
+    hint: adaptCommands`Is ${url} right, and can this machine reach it (VPN, certificate)? \`devcluster target list\` shows what is set. ${aboutProxy}`,
     proxy,
     credentials,
     ca: caFile && (await certificatesIn(resolve(context.cwd, caFile))),
@@ -128,7 +129,7 @@ async function certificatesIn(file: string): Promise<string> {
   return readCertificates(file).catch((error: unknown) => {
     throw new DevclusterError('usage', 'FILE_NOT_READABLE', `Can't read the certificates: ${messageOf(error)}`, {
       cause: error,
-      hint: 'Set the file again with `devcluster target add … --ca FILE`.',
+      hint: adaptCommands('Set the file again with `devcluster target add … --ca FILE`.'),
     });
   });
 }

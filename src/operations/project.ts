@@ -2,6 +2,7 @@ import { toDefinitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';
 import type { Json } from '../apps/definitions/template.ts';
 import type { ClusterConfig } from '../config/types.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { addEntry, checkEntries, entryTimeoutSeconds } from './catalog.ts';
 import type { OperationContext } from './context.ts';
 import { checkDefinitions } from './definitions/check.ts';
@@ -76,7 +77,7 @@ export async function deployProject(
   const slow = {
     ...options,
     timeoutSeconds: entryTimeoutSeconds,
-    timeoutSetting: 'only `devcluster catalog add --timeout`, on a cluster of your own,',
+    timeoutSetting: adaptCommands('only `devcluster catalog add --timeout`, on a cluster of your own,'),
   };
   const add = async (entry: string) => (await addEntry(context, destination, entry, slow)).deployed;
   const added: Deployed[] = [];

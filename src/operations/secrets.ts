@@ -8,6 +8,7 @@ import type { OpenCluster } from '../cluster/context.ts';
 import { refuseOthersFolder } from '../cluster/record.ts';
 import { servicesOf } from '../plan/services.ts';
 import { statePaths } from '../runtime/paths.ts';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { OperationContext } from './context.ts';
 import type { Destination } from './destination.ts';
@@ -75,7 +76,7 @@ export async function checkSecrets(
         missing.set(name, `${source}, at ${at}: there is no secret '${name}'`);
   const names = [...missing.keys()];
   if (names.length === 0) return refuseBinaryVariables(store, definitions);
-  const commands = names.map((name) => `\`devcluster secret set ${name}\``).join(', ');
+  const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
   throw new DevclusterError('usage', 'SECRET_MISSING', [...missing.values(), ...problems].join('\n'), {

@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import type { Answer, RecordType } from 'dns-packet';
+import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../support/errors.ts';
 import { connectToServer } from '../support/known-servers.ts';
 import { withResolvers } from '../support/settle.ts';
@@ -52,7 +53,7 @@ export async function queryDns(
   const { promise, resolve, reject } = withResolvers<DnsReply>();
   const onError = (cause?: unknown) => {
     const message = `No DNS answer from ${server.host}:${server.port} for ${name} ${type}`;
-    const hint = 'See `devcluster status` for the state of mesos-dns.';
+    const hint = adaptCommands('See `devcluster status` for the state of mesos-dns.');
     reject(new DevclusterError('timeout', 'DNS_NO_ANSWER', message, { cause, hint }));
   };
   const onMessage = (message: Buffer) => {

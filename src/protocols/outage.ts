@@ -1,3 +1,4 @@
+import { adaptCommands } from '../support/command-lines.ts';
 import type { Component } from './components.ts';
 
 /** A node, as far as the command or the console knows it. */
@@ -70,8 +71,11 @@ function remedy(lost: readonly NodeAvailability[], stopped: readonly string[]): 
   // `start` also resumes a paused node, but doesn't end a partition.
   const toStart = [...lost.flatMap(({ name, state }) => (state === 'partitioned' ? [] : name)), ...stopped];
   const toHeal = (wanted: NodeAvailability['state']) =>
-    lost.flatMap(({ name, state }) => (state === wanted ? `\`devcluster node heal ${name}\`` : []));
-  const start = toStart.length > 1 ? '`devcluster start`' : toStart.map((name) => `\`devcluster start ${name}\``);
+    lost.flatMap(({ name, state }) => (state === wanted ? adaptCommands`\`devcluster node heal ${name}\`` : []));
+  const start =
+    toStart.length > 1
+      ? adaptCommands('`devcluster start`')
+      : toStart.map((name) => adaptCommands`\`devcluster start ${name}\``);
   const [sure, maybe] = [[start, toHeal('partitioned')].flat(), toHeal('unreachable')];
   return `Run ${listed(sure)}${maybe.length > 0 ? `; after a partition, ${listed(maybe)}` : ''}.`;
 }

@@ -2,6 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { keptDefaults } from '../../migrations/catalog-options.ts';
 import { whyNotFree } from '../../runtime/places/free-port.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { isPod } from '../definitions/definition.ts';
 import { readDefinitionFiles } from '../definitions/files.ts';
@@ -84,7 +85,7 @@ function programsOf(entry: CatalogEntry, { env }: EntryPlace): Record<string, st
     'PROGRAM_MISSING',
     `${entry.name} needs ${missing.length > 1 ? 'programs that are' : 'a program that is'} not on this machine: ${missing.join(', ')}`,
     {
-      hint: `${install ? `Install it: ${install}. Or` : 'Install it, or'} let the cluster run in Docker: devcluster up --runtime docker`,
+      hint: adaptCommands`${install ? `Install it: ${install}. Or` : 'Install it, or'} let the cluster run in Docker: devcluster up --runtime docker`,
       details: { programs: missing, install },
     },
   );
@@ -152,7 +153,7 @@ async function fileOf({ name, folder }: CatalogEntry, runtime: 'docker' | 'proce
   const other = { docker: 'process', process: 'docker' }[runtime];
   throw fits(other).length > 0
     ? new DevclusterError('missing', 'OTHER_RUNTIME', `${name} runs only on clusters of the runtime '${other}'`, {
-        hint: `Make one: devcluster up --runtime ${other}`,
+        hint: adaptCommands`Make one: devcluster up --runtime ${other}`,
       })
     : new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${folder} holds no marathon.json (.yml, .yaml)`, {
         hint: 'An entry has one, or docker.yml and process.yml for the two runtimes; see docs/catalog.md.',

@@ -1,5 +1,6 @@
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { canonical } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPlace } from '../../support/excerpt.ts';
 import type { Json } from './template.ts';
@@ -50,7 +51,9 @@ export function toDefinitions(source: string, document: Json): Definitions {
     ) {
       throw new DevclusterError('usage', 'NOT_A_DEFINITION', `${place} is not an app definition${whyNot(entry)}`, {
         hint: isForContainers(entry)
-          ? 'An app for a Dockerfile is {"id": "/my-app", "container": {"type": "DOCKER", "docker": {"image": "{{image}}"}}}; `devcluster catalog` has databases.'
+          ? adaptCommands(
+              'An app for a Dockerfile is {"id": "/my-app", "container": {"type": "DOCKER", "docker": {"image": "{{image}}"}}}; `devcluster catalog` has databases.',
+            )
           : 'The smallest one is {"id": "/my-app", "cmd": "sleep 1000"}.',
       });
     }
@@ -192,7 +195,9 @@ export function refuseImages(definitions: readonly Definitions[]): void {
     'NO_CONTAINERS',
     `This cluster runs tasks as processes and has no containers for ${withImage.join(', ')}`,
     {
-      hint: 'Leave out the image, or use a cluster in Docker: `devcluster up --runtime docker`, with another name or after `devcluster down`, which deletes its data.',
+      hint: adaptCommands(
+        'Leave out the image, or use a cluster in Docker: `devcluster up --runtime docker`, with another name or after `devcluster down`, which deletes its data.',
+      ),
     },
   );
 }

@@ -2,6 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
 import { shellVariables } from '../../clients/marathon.ts';
 import { readYamlDocuments } from '../../config/yaml.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { excerpt, placeOf, type TextPlace } from '../../support/excerpt.ts';
 import { jsonFault } from '../../support/json-fault.ts';
@@ -180,7 +181,7 @@ function notA(language: string, file: string, text: string, place: TextPlace, wh
     {
       hint: what.endsWith("not '$'")
         ? shellVariables
-        : 'Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.',
+        : adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
       details: { file, line: place.line, column: place.column, what },
     },
   );

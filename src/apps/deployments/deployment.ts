@@ -3,6 +3,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import { changeUnansweredWithin, noAnswerWithin } from '../../clients/timeout.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { retry } from '../../support/retry.ts';
@@ -275,14 +276,14 @@ function failure(
 function hintOnTimeout(isAnswered: boolean, { timeoutSetting = '--timeout' }: DeployOptions): string {
   return isAnswered
     ? `It goes on in the background; ${timeoutSetting} waits longer. A corrected definition takes its place.`
-    : 'No Marathon answers; the deployment goes on when one does. See `devcluster status`.';
+    : adaptCommands('No Marathon answers; the deployment goes on when one does. See `devcluster status`.');
 }
 
 function hintOnFailure(troubles: readonly Trouble[], names: string): string {
   const hopeless = troubles.find((trouble) => trouble.hopeless);
   return hopeless?.kind === 'unplaced' && hopeless.away?.holds === 'data'
     ? 'Its data stays there, and Marathon starts it when the node is back.'
-    : `Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
+    : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
 }
 
 /** The output of a task that has ended, in the form of 57d14b0. */

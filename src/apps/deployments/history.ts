@@ -2,6 +2,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, AppJson } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { findPod, readApp } from '../find-pod.ts';
@@ -70,7 +71,7 @@ export async function findVersion(marathon: MarathonClient, id: string, to: stri
   const version = versions.includes(to) ? to : await versionOfCommit(marathon, id, versions, to);
   if (version !== undefined) return { version, skipped: [] };
   throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
-    hint: `See \`devcluster history ${id}\`.`,
+    hint: adaptCommands`See \`devcluster history ${id}\`.`,
     details: { versions },
   });
 }
@@ -90,7 +91,7 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
   const [message, hint] = skipped[0]
     ? [
         `All earlier versions of ${id} that differ from the current one have failed`,
-        `Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
+        adaptCommands`Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
       ]
     : [`${id} has no other version before ${current.version}`, 'There is nothing to go back to.'];
   throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });

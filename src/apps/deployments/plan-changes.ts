@@ -3,6 +3,7 @@ import { canonical, parentOf } from '../../protocols/marathon/definition/path-id
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppInfo, GroupInfo } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { ifFound } from '../../support/errors.ts';
 import { allApps, appsOfGroup, type Definitions, replaceImage } from '../definitions/definition.ts';
 import { labelImage, mapApps, withSourceOf } from '../definitions/labels.ts';
@@ -86,7 +87,7 @@ export function unnoticedFiles({
     .filter(({ id, definition }) => kept.has(id) && namesPathIn(sources, definition))
     .map(
       ({ id }) =>
-        `If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
+        adaptCommands`If you changed files in ${sources}, run \`devcluster restart-app ${id}\`: without a git commit there, they aren't compared.`,
     );
 }
 

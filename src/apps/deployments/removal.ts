@@ -1,4 +1,5 @@
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { findPod, withMeantId } from '../find-pod.ts';
 import type { Change } from './unlocked-change.ts';
@@ -13,7 +14,7 @@ export async function removalOf(marathon: MarathonClient, id: string): Promise<C
   if (await ifFound(marathon.app(id))) return orNothing(marathon.removeApp);
   if (await findPod(marathon, id)) return orNothing(marathon.removePod);
   if (await ifFound(marathon.group(id))) return orNothing(marathon.removeGroup);
-  const hint = 'See `devcluster apps`.';
+  const hint = adaptCommands('See `devcluster apps`.');
   const error = new DevclusterError('notFound', 'NO_SUCH_APP', `There is no app, pod or group ${id}`, { hint });
   throw await withMeantId(marathon, id, error);
 }

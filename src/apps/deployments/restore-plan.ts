@@ -2,6 +2,7 @@ import { answerOnly } from '../../protocols/marathon/app-fields.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
 import type { AppJson } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { sameJson } from '../../support/same-json.ts';
 import { shellWord } from '../../support/shell-word.ts';
 import type { GitFacts } from '../source/git-facts.ts';
@@ -93,15 +94,17 @@ function describeMismatch(wanted: StoredVersion, folder: SourceFolder): SourceMi
 /** How to run the files of a version. */
 export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
   const [commit, changes] = commitOf(wanted)?.split('-dirty.') ?? [];
-  if (!commit) return 'Check out the files that you want, then run `devcluster deploy`.';
+  if (!commit) return adaptCommands('Check out the files that you want, then run `devcluster deploy`.');
   if (git && (git.commit === commit || git.version.startsWith(commit)))
     return changes === undefined
-      ? 'Stash your changes, including untracked files, then run `devcluster deploy`.'
-      : "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.";
+      ? adaptCommands('Stash your changes, including untracked files, then run `devcluster deploy`.')
+      : adaptCommands(
+          "That version ran uncommitted changes, which a checkout can't restore. Make them again, then run `devcluster deploy`.",
+        );
   const place = path === undefined ? '' : ` -C ${/^[\w/.-]+$/.test(path) ? path : shellWord(path)}`;
   const first = git?.dirty ? 'Commit or stash your changes, run' : 'Run';
   const lost = changes === undefined ? '' : " That version also had uncommitted changes, which git can't restore.";
-  return `${first} \`git${place} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
+  return adaptCommands`${first} \`git${place} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
 }
 
 /** `1a2b3c4`, or `1a2b3c4-dirty.5d6e` with uncommitted changes. */

@@ -1,9 +1,11 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
+
 import { isIPv4 } from 'node:net';
 import { type PortName, standardPorts } from '../../protocols/components.ts';
 import { parseAliasTarget } from '../../protocols/extra-names.ts';
 import { hostnameOf } from '../../protocols/marathon/definition/path-id.ts';
 import { dcosDomain, listLabelledPorts, type Vip } from '../../protocols/vips.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
 import { dcosPlatform } from './roles.ts';
@@ -164,7 +166,7 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     if (/^marathon-?lb/.test(name)) return { problem, fix: alias(host, balancerId) };
     if (isDeployedLater(name, config)) return undefined;
     const entry = /^([\w-]+)[.-]catalog$/.exec(name)?.[1];
-    if (entry) return { problem, remedy: `Run \`devcluster catalog add ${entry}\`.` };
+    if (entry) return { problem, remedy: adaptCommands`Run \`devcluster catalog add ${entry}\`.` };
     return redirectByHand(host, `no app that is deployed has the name ${host}`, use);
   }
   const owner = viaAgent ? undefined : findPortOwner(target, port, directory);

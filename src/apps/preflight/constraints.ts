@@ -2,6 +2,7 @@ import { acceptsValue } from '../../protocols/marathon/constraint-values.ts';
 import { findPatternProblem } from '../../protocols/marathon/patterns/match.ts';
 import type { Constraint } from '../../protocols/marathon/types.ts';
 import { attributeFault } from '../../protocols/mesos/attributes.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { groupBy } from '../../support/group-by.ts';
 import { limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, itemPath, patch } from './findings.ts';
@@ -115,7 +116,7 @@ function reportUnsatisfied(workload: Workload, constraint: Constraint, nodes: re
   const remedy =
     fix === removal
       ? `${describeFix(removal, workload.id)} Or give a node such an attribute under \`nodes[].attributes\`.`
-      : `Give nodes the attribute ${name} under \`nodes[].attributes\` in devcluster.yml, and run \`devcluster up\`.`;
+      : adaptCommands`Give nodes the attribute ${name} under \`nodes[].attributes\` in devcluster.yml, and run \`devcluster up\`.`;
   return createFinding(workload, { ...details, fix, remedy });
 }
 

@@ -1,5 +1,7 @@
 /** Creates findings, and puts them into words. */
+
 import { isObject } from '../../protocols/marathon/definition/json-check.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import type { Finding, Fix, PatchEdits, Workload } from './types.ts';
 
 type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };
@@ -23,7 +25,7 @@ export function describeFix(fix: Fix | undefined, app: string): string {
   if (fix?.type !== 'setting') return 'Correct the definition, or change the field with `patches` in devcluster.yml.';
   const [key, ...inner] = fix.path;
   const value = inner.reduceRight((nested, name) => ({ [name]: nested }), fix.value);
-  return `Add \`${key}: ${formatInline(value)}\` to devcluster.yml, and run \`devcluster up\`.`;
+  return adaptCommands`Add \`${key}: ${formatInline(value)}\` to devcluster.yml, and run \`devcluster up\`.`;
 }
 
 /** Formats a value as YAML on one line. The YAML library would take most of the check's time for this. */

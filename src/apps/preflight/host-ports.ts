@@ -3,6 +3,7 @@ import { portsOf, standardPorts } from '../../protocols/components.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
 import { listServices } from '../../protocols/marathon-lb/services.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { groupBy } from '../../support/group-by.ts';
 import { type FixedPort, limitInstances, listFixedPorts } from './demand.ts';
 import { createFinding, describeFix, patch, setting } from './findings.ts';
@@ -113,7 +114,7 @@ export function checkPortIsFree(
   if (name === 'dns') return [createFinding(workload, { ...details, fix: release && patch(release) })];
   const move = setting(['ports', name], standardPorts[name] + 10_000);
   const keepFree = setting(['network', 'fixedPorts'], [port]);
-  const remedy = `Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml, and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;
+  const remedy = adaptCommands`Add \`ports: {${name}: ${standardPorts[name] + 10_000}}\` to devcluster.yml, and ${port} to \`network.fixedPorts\`. Then run \`devcluster down --keep-data\` and \`devcluster up\`.`;
   return [move, keepFree].map((fix) => createFinding(workload, { ...details, fix, remedy }));
 }
 

@@ -1,6 +1,8 @@
 /** Checks what tasks need in order to start: networks, files, secrets, and Docker's parameters. */
+
 import { findNetworkParameter, findParameterProblems } from '../../protocols/docker-parameters.ts';
 import { usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { imagesOf } from '../definitions/definition.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { createFinding, describeFix, itemPath, patch, setting } from './findings.ts';
@@ -29,7 +31,7 @@ export function checkPrerequisites(workload: Workload, missing: Prerequisites): 
     ...secrets.map(({ key, source }) => {
       const variable = source.replace(/^\W+/, '').replace(/\W|^(?=\d)/g, '_');
       const fix = setting(['secrets', source], { env: variable.toUpperCase() });
-      const remedy = `${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
+      const remedy = adaptCommands`${describeFix(fix, workload.id)} Or run \`devcluster secret set ${source}\`.`;
       const problem = `there is no secret '${source}'`;
       return createFinding(workload, { kind: 'secret', field: `secrets[${key}]`, problem, fix, remedy });
     }),
@@ -169,7 +171,7 @@ export function checkHostAccess(workload: Workload): Finding[] {
       report(
         container ? 'container.volumes' : 'volumes',
         `it can write to ${path} on Docker's machine`,
-        '`devcluster down` leaves what is written there. A patch can give the volume another path.',
+        adaptCommands('`devcluster down` leaves what is written there. A patch can give the volume another path.'),
       ),
     );
   if (!container?.docker?.privileged) return findings;

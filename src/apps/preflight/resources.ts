@@ -1,3 +1,4 @@
+import { adaptCommands } from '../../support/command-lines.ts';
 import { lackOfRoom } from '../troubles/room.ts';
 import {
   acceptedRolesOf,
@@ -14,8 +15,9 @@ import { publicRole } from './roles.ts';
 import type { Finding, Workload } from './types.ts';
 import { appOf } from './workloads.ts';
 
-const remedy =
-  'Raise `cpus`, `mem`, `disk` or `gpus` under `nodes` in devcluster.yml, and run `devcluster up`. Nodes may declare more than this machine has.';
+const remedy = adaptCommands(
+  'Raise `cpus`, `mem`, `disk` or `gpus` under `nodes` in devcluster.yml, and run `devcluster up`. Nodes may declare more than this machine has.',
+);
 
 const reportShortage = (workload: Workload, field: string, problem: string) =>
   createFinding(workload, { kind: 'resources', field, problem, remedy, fix: { type: 'size' }, blocks: 'placement' });

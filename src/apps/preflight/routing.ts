@@ -1,7 +1,9 @@
 /** Checks the labels by which production routes traffic to an app: those of marathon-lb, and DC/OS' VIPs. */
+
 import { listUnsupportedLabels } from '../../protocols/marathon-lb/labels.ts';
 import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
 import { listLabelledPorts, listVipLabels, parseVip, planVips, type Vip } from '../../protocols/vips.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { listFixedPorts } from './demand.ts';
 import { createFinding, setting } from './findings.ts';
 import { checkPortIsFree } from './host-ports.ts';
@@ -76,12 +78,12 @@ function checkServedHere(workload: Workload, services: readonly Service[], { pla
   if (plan?.runtime === 'process' && !isRoot && needsLowPort)
     return report(
       "as a local process, the load balancer can't open ports below 1024, such as 80, for other apps",
-      'The URL in `devcluster apps` works. For calls between apps, use a cluster in Docker.',
+      adaptCommands('The URL in `devcluster apps` works. For calls between apps, use a cluster in Docker.'),
     );
   if (plan?.runtime === 'docker' && !plan.portForwarder && services.some(({ mode }) => mode === 'tcp'))
     return report(
       'with this Docker, only other apps reach its service port in TCP mode',
-      'From this machine, use the address in `devcluster apps`.',
+      adaptCommands('From this machine, use the address in `devcluster apps`.'),
     );
   return [];
 }

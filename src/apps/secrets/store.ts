@@ -1,5 +1,6 @@
 import { chmod, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { makeFolder, writeFileAtomic } from '../../support/files.ts';
 
@@ -61,7 +62,7 @@ export function createSecretStore(folder: string): SecretStore {
       } catch (error) {
         if (!['EEXIST', 'ENOTDIR', 'EISDIR'].includes(systemCode(error) ?? '')) throw error;
         throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `'${name}' can't be both a secret and a folder`, {
-          hint: 'See `devcluster secret list`; remove what is in the way, or choose another name.',
+          hint: adaptCommands('See `devcluster secret list`; remove what is in the way, or choose another name.'),
           cause: error,
         });
       }
@@ -102,7 +103,7 @@ function refuseTwin(path: string, others: readonly SecretInfo[]): void {
 
 export function noSuchSecret(name: string): DevclusterError {
   return new DevclusterError('notFound', 'NO_SUCH_SECRET', `There is no secret '${name}'`, {
-    hint: `Set it with \`devcluster secret set ${name}\`; \`devcluster secret list\` shows the others.`,
+    hint: adaptCommands`Set it with \`devcluster secret set ${name}\`; \`devcluster secret list\` shows the others.`,
   });
 }
 

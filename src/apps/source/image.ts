@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { isMissingProgram } from '../../support/program-path.ts';
 import type { GitFacts } from './git-facts.ts';
@@ -109,7 +110,7 @@ export async function buildImage(name: string, folder: string, options: BuildOpt
   const last = lines.slice(-lastLines);
   if (last.some((line) => /cannot connect to the docker daemon|error during connect/i.test(line)))
     throw new DevclusterError('missing', 'NO_DOCKER', `The image can't be built: ${last.join(' ')}`, {
-      hint: 'Start Docker, then try again; `devcluster doctor` checks it.',
+      hint: adaptCommands('Start Docker, then try again; `devcluster doctor` checks it.'),
     });
   throw new DevclusterError(
     'deployment',

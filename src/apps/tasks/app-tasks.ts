@@ -2,6 +2,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MesosClient, TaskState } from '../../clients/mesos.ts';
 import { isWithin, safePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { Task } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { findPod, withMeantId } from '../find-pod.ts';
 
@@ -97,6 +98,6 @@ export async function findTask(mesos: Pick<MesosClient, 'state'>, text: string):
     'notFound',
     'NO_SUCH_TASK',
     matching.length === 0 ? `Mesos knows no task '${text}'` : `${matching.length} tasks have '${text}' in their id`,
-    { hint: 'See `devcluster apps --tasks`.' },
+    { hint: adaptCommands('See `devcluster apps --tasks`.') },
   );
 }

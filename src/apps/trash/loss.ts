@@ -1,3 +1,5 @@
+import { adaptCommands } from '../../support/command-lines.ts';
+
 /** What happens to the data of an app that is removed. */
 export interface DataLoss {
   app: string;
@@ -8,7 +10,7 @@ export interface DataLoss {
 const withoutTrash: Partial<Record<DataLoss['fate'], string>> = {
   target: 'only the embedded agents of a cluster have a trash',
   upstream: 'upstream agents have no trash',
-  older: 'its node runs an older devcluster, which has no trash; `devcluster up` upgrades it',
+  older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
   disk: 'volumes on path and mount disks have no trash',
 };
 
@@ -17,7 +19,7 @@ export function isRestorable({ fate }: DataLoss): boolean {
 }
 
 export function restoreCommand(app: string, id?: string): string {
-  return `\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
+  return adaptCommands`\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
 }
 
 export function describeLoss({ app, fate }: DataLoss): string {

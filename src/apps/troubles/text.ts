@@ -1,4 +1,5 @@
 import type { AppInfo, DeclinedOfferStep } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { informativeLine } from '../../support/informative-line.ts';
 import type { Away, Cause } from './cause.ts';
 import { fixedPorts, type PortDemand } from './room.ts';
@@ -46,23 +47,23 @@ export function describeAbsent(names: readonly string[], partitioned: readonly s
   return [...(down.length > 0 ? [describeDown(down)] : []), ...cutOff].join('; ');
 }
 
-const partitionOf = (node: string) => `is partitioned: \`devcluster node heal ${node}\` reconnects it`;
+const partitionOf = (node: string) => adaptCommands`is partitioned: \`devcluster node heal ${node}\` reconnects it`;
 
 function describeDown(names: readonly string[]): string {
   const last = names.at(-1);
   return names.length > 1
-    ? `${names.slice(0, -1).join(', ')} and ${last} are down: \`devcluster start\` brings them back`
-    : `${last} is down: \`devcluster start ${last}\` brings it back`;
+    ? adaptCommands`${names.slice(0, -1).join(', ')} and ${last} are down: \`devcluster start\` brings them back`
+    : adaptCommands`${last} is down: \`devcluster start ${last}\` brings it back`;
 }
 
 export function describeAway({ host, node, hasLeft, isPartitioned, holds }: Away): string {
   if (hasLeft)
-    return `its ${holds} is on ${host}, which has left the cluster: \`devcluster up\` with the same nodes as before brings it back`;
+    return adaptCommands`its ${holds} is on ${host}, which has left the cluster: \`devcluster up\` with the same nodes as before brings it back`;
   const place = `its ${holds} is on ${node ?? host}, which`;
   if (isPartitioned && node) return `${place} ${partitionOf(node)}`;
   return node === undefined
     ? `${place} Mesos can't reach`
-    : `${place} is down: \`devcluster start ${node}\` brings it back`;
+    : adaptCommands`${place} is down: \`devcluster start ${node}\` brings it back`;
 }
 
 /** How the last task ended, and when the next one will start. */

@@ -8,6 +8,7 @@ import { findBalancerUrls } from '../../cluster/balancer-urls.ts';
 import { askLostNodes } from '../../cluster/status.ts';
 import { placeOfTask } from '../../cluster/task-place.ts';
 import type { Destination } from '../../operations/destination.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { terminalText } from '../../support/terminal-text.ts';
 import type { Context } from '../commands.ts';
 import { openApps } from '../deploying/destination.ts';
@@ -56,7 +57,8 @@ async function listAll({ marathon, mesos, cluster }: Destination): Promise<Row[]
 
 /** The table of apps, and below it why some don't run. */
 export function appsText(apps: readonly Row[], withTasks: boolean, style: Style): string {
-  if (apps.length === 0) return 'No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.';
+  if (apps.length === 0)
+    return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
   // The column is only there if it has something to say.
   const hasRestarts = apps.some(({ restarts }) => restarts);
   const withRestarts = (row: string[], text: string) => (hasRestarts ? row.toSpliced(-1, 0, text) : row);

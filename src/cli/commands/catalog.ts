@@ -18,8 +18,8 @@ import { type Destination, evidenceAt } from '../../operations/destination.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
 import { taskHost } from '../../plan/task-address.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
-import { asTyped } from '../command-name.ts';
 import type { Context } from '../commands.ts';
 import { deployOptions, reportDeployments } from '../deploying/deploying.ts';
 import { confirmChange, openApps } from '../deploying/destination.ts';
@@ -36,7 +36,7 @@ export async function run(context: Context<'catalog'>): Promise<number> {
   const entry = context.arguments.entry;
   if (entry === undefined)
     throw new DevclusterError('usage', 'USAGE', 'Name an entry of the catalog', {
-      hint: `For instance: devcluster catalog ${action} ${(await entryNames())[0]}`,
+      hint: adaptCommands`For instance: devcluster catalog ${action} ${(await entryNames())[0]}`,
     });
   if (action === 'show') return withEntry(entry, context, (found) => show(context, found));
   const destination = await openApps(context);
@@ -47,7 +47,7 @@ async function show({ output }: Context<'catalog'>, { page, folder, ...entry }: 
   const { style } = output;
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options)] : [];
-  const shown = isBuiltIn({ name: entry.name, folder }) ? asTyped([page]) : page;
+  const shown = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
   const text = formatPage(shown || entry.summary || entry.name, Math.min(process.stdout.columns ?? 100, 100), style);
   output.result({ ...entry, folder, page }, [text, ...lines].join('\n'));
   return exitCodes.ok;
@@ -82,7 +82,7 @@ function described({ id, urls }: InstalledEntry, entry: string, style: Style): s
   return [
     `${style.bold(id)} is ready`,
     ...(rows ? [formatTable(rows)] : []),
-    style.dim(`How to use it: devcluster catalog show ${/\s/.test(entry) ? `'${entry}'` : entry}`),
+    style.dim(adaptCommands`How to use it: devcluster catalog show ${/\s/.test(entry) ? `'${entry}'` : entry}`),
   ].join('\n');
 }
 
@@ -93,7 +93,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
     const found = installedAs(await marathon.apps(), id);
     if (found) return found;
     throw new DevclusterError('notFound', 'NOT_ADDED', `There is no ${id}`, {
-      hint: '`devcluster catalog` lists what was added.',
+      hint: adaptCommands('`devcluster catalog` lists what was added.'),
     });
   };
   const there = await find();
@@ -106,7 +106,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   const options = await deployOptions(context, destination);
   const turn = {
     id,
-    doing: 'devcluster catalog remove',
+    doing: verbatim('devcluster catalog remove'),
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
   };
   const result = await inTurn(context, destination, turn, async () => {

@@ -2,6 +2,7 @@ import type { RecordType } from 'dns-packet';
 import { explainFailure, lookUp } from '../../cluster/look-up.ts';
 import { ownAddressTowards } from '../../cluster/own-address.ts';
 import type { DnsReply } from '../../protocols/dns-query.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { openCluster } from '../open-cluster.ts';
@@ -33,12 +34,14 @@ export async function run(context: Context<'dns'>): Promise<number> {
     });
   if (name.length > 253 || name.split('.').some((label) => label === '' || label.length > 63))
     throw new DevclusterError('usage', 'USAGE', `'${name}' is not a DNS name`, {
-      hint: 'For instance: devcluster dns web.shop.samples.marathon.mesos',
+      hint: adaptCommands('For instance: devcluster dns web.shop.samples.marathon.mesos'),
     });
   const reply = await lookUp({ plan, site }, name, type);
   const { rcode, answers, authorities, additionals } = reply;
   if (plan.runtime === 'docker' && answers.length > 0 && !ownAddressTowards(plan.nodes[0]!.site.address))
-    context.progress.note('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.');
+    context.progress.note(
+      adaptCommands('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.'),
+    );
   const explanation = explainFailure({ plan, site }, name, rcode);
   if (explanation) context.progress.note(explanation);
   context.output.result({ name, type, rcode, answers, authorities, additionals }, describeReply(name, type, reply));

@@ -3,6 +3,7 @@ import type { Destination } from '../../operations/destination.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
 import type { MarathonEventType } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { nearest } from '../../support/nearest.ts';
 import { sleep } from '../../support/retry.ts';
@@ -24,7 +25,9 @@ export async function run(context: Context<'events'>): Promise<void> {
       'USAGE',
       "--type selects Marathon's live events, and doesn't work with --since",
       {
-        hint: 'Filter the history by its field `type`: devcluster events --since 1h --json | grep \'"crash"\'',
+        hint: adaptCommands(
+          'Filter the history by its field `type`: devcluster events --since 1h --json | grep \'"crash"\'',
+        ),
       },
     );
   const destination = await openApps(context);

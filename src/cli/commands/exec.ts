@@ -4,6 +4,7 @@ import type { Sandbox } from '../../clients/mesos.ts';
 import { findNode, partOf } from '../../cluster/parts.ts';
 import { askLostNodes } from '../../cluster/status.ts';
 import type { NodePlan } from '../../plan/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
@@ -26,7 +27,7 @@ export async function run(context: Context<'exec'>): Promise<number> {
   const node = findNode(plan, name);
   if (rest.length > 0)
     throw new DevclusterError('usage', 'USAGE', `A command runs on a node or in a task, not in '${part}'`, {
-      hint: `Use \`devcluster exec ${name} -- …\` or \`devcluster exec /my-app -- …\`.`,
+      hint: adaptCommands`Use \`devcluster exec ${name} -- …\` or \`devcluster exec /my-app -- …\`.`,
     });
   return runtime.exec(plan, node, command);
 }
@@ -41,7 +42,7 @@ async function taskOf(context: Context<'exec'>, cluster: CliCluster, id: string)
   if (!first) {
     const reason = await reasonOf(id, marathon, async () => mesos, plan, askLostNodes(cluster)).catch(() => undefined);
     throw new DevclusterError('notFound', 'NO_RUNNING_TASK', `${id} has no running task`, {
-      hint: reason === undefined ? `See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
+      hint: reason === undefined ? adaptCommands`See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
     });
   }
   if (others.length > 0) context.progress.detail(`in ${first.id} on ${first.host}, one of ${running.length}`);

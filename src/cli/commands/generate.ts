@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { toYaml } from '../../support/yaml-text.ts';
 import type { Context } from '../commands.ts';
@@ -22,12 +23,12 @@ export async function run(context: Context<'generate'>): Promise<void> {
   const what = context.arguments.what;
   if (context.options.inNodes && what !== 'inventory')
     throw new DevclusterError('usage', 'USAGE', `generate ${what} has no --in-nodes`, {
-      hint: 'Only `devcluster generate inventory` does.',
+      hint: adaptCommands('Only `devcluster generate inventory` does.'),
     });
   if (what === 'kubernetes') return (await import('../kubernetes.ts')).generateKubernetes(context);
   if (context.arguments.file.length + (context.options.app ?? []).length > 0)
     throw new DevclusterError('usage', 'USAGE', `generate ${what} takes no definitions`, {
-      hint: 'Only `devcluster generate kubernetes` does; --output names the file to write.',
+      hint: adaptCommands('Only `devcluster generate kubernetes` does; --output names the file to write.'),
     });
   const { document, text, beside = [] } = await generators[what]!(context);
   const file = context.options.output;

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { clusterNamePattern, clusterNameRule } from '../../config/names.ts';
 import { maxNodes, settings } from '../../config/settings.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { type InitAnswers, initFile, nameFor } from '../init-file.ts';
@@ -29,7 +30,7 @@ export async function run(context: Context<'init'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', `A cluster has 1 to ${maxNodes} nodes, not ${answers.nodes}`);
   if (from) return (await import('../init-from.ts')).writeConfigFor(context, file, from, answers);
   await writeFile(file, initFile(answers));
-  context.output.result({ file, ...answers }, 'Wrote devcluster.yml. Next: devcluster up');
+  context.output.result({ file, ...answers }, adaptCommands('Wrote devcluster.yml. Next: devcluster up'));
 }
 
 async function confirmReplacement(context: Context<'init'>, file: string): Promise<void> {

@@ -9,6 +9,7 @@ import { whileItExists } from '../../operations/removed-cluster.ts';
 import { checkSecrets } from '../../operations/secrets.ts';
 import { megabyte } from '../../protocols/budgets.ts';
 import type { EnvironmentVariable } from '../../protocols/mesos/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { terminalText } from '../../support/terminal-text.ts';
 import type { Context } from '../commands.ts';
@@ -45,7 +46,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   const image = context.options.image;
   if (command.length === 0 && image === undefined)
     throw new DevclusterError('usage', 'USAGE', 'There is no command to run', {
-      hint: 'For instance: devcluster job run -- sh -c "echo hello"',
+      hint: adaptCommands('For instance: devcluster job run -- sh -c "echo hello"'),
     });
   const destination = await openApps(context);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')

@@ -1,4 +1,5 @@
 import { listClusters } from '../../cluster/list.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import type { Context } from '../commands.ts';
 import { clusterContext } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -16,7 +17,7 @@ export async function run(context: Context<'list'>): Promise<void> {
   ]);
   const text =
     rows.length === 0
-      ? 'No clusters. Create one with `devcluster up`.'
+      ? adaptCommands('No clusters. Create one with `devcluster up`.')
       : formatTable([['NAME', 'STATE', 'NODES', 'RUNTIME', 'ENGINE'].map(style.bold), ...rows]);
   context.output.result(clusters, text);
 }

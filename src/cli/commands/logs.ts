@@ -6,6 +6,7 @@ import type { Destination } from '../../operations/destination.ts';
 import { readOutput, selectionOf, type TaskSelection } from '../../operations/logs.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId } from '../deploying/deploying.ts';
@@ -27,7 +28,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
   }
   if (context.options.stderr === true || context.options.finished === true)
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {
-      hint: 'For instance: devcluster logs /shop/web --stderr',
+      hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
   const cluster = await openCluster(context);
   await whileItExists(context, cluster, () => serviceLogs(context, cluster, part));

@@ -1,13 +1,15 @@
 import { type Fault, nodeFault } from '../../cluster/lifecycle.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import type { Context } from '../commands.ts';
 import { printResult } from '../lifecycle.ts';
 import { clusterContext, clusterName } from '../open-cluster.ts';
 
 const done: Record<Fault, (node: string) => string> = {
-  kill: (node) => `is killed; \`devcluster start ${node}\` brings it back`,
-  pause: (node) => `is paused; \`devcluster node resume ${node}\` lets it go on`,
+  kill: (node) => adaptCommands`is killed; \`devcluster start ${node}\` brings it back`,
+  pause: (node) => adaptCommands`is paused; \`devcluster node resume ${node}\` lets it go on`,
   resume: () => 'goes on',
-  partition: (node) => `is cut off from the other nodes; \`devcluster node heal ${node}\` connects it again`,
+  partition: (node) =>
+    adaptCommands`is cut off from the other nodes; \`devcluster node heal ${node}\` connects it again`,
   heal: () => 'is connected again',
 };
 

@@ -6,6 +6,7 @@ import { hasDefinitions } from '../../apps/definitions/folders.ts';
 import { secretIn } from '../../apps/secrets/configured.ts';
 import { findFile } from '../../config/load.ts';
 import { storeSecrets } from '../../operations/secrets.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { configSources } from '../configuration.ts';
@@ -98,14 +99,14 @@ async function end(context: Context<'onboard'>, steps: readonly StepReport[], co
       ? [
           '',
           'You are set up. Try next:',
-          '  devcluster open                  the cluster in your browser',
-          '  devcluster apps                  what runs',
-          ...(app ? [`  ${`devcluster logs ${app} -f`.padEnd(32)} what an app writes`] : []),
-          '  devcluster deploy                after a change of marathon.json',
-          '  devcluster secret set NAME       for {{secret.NAME}} in a definition',
-          '  devcluster down                  remove the cluster and its data',
+          adaptCommands('  devcluster open                  the cluster in your browser'),
+          adaptCommands('  devcluster apps                  what runs'),
+          ...(app ? [`  ${adaptCommands`devcluster logs ${app} -f`.padEnd(32)} what an app writes`] : []),
+          adaptCommands('  devcluster deploy                after a change of marathon.json'),
+          adaptCommands('  devcluster secret set NAME       for {{secret.NAME}} in a definition'),
+          adaptCommands('  devcluster down                  remove the cluster and its data'),
         ]
-      : ['', 'Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.'];
+      : ['', adaptCommands('Fix what is reported above, then run `devcluster onboard` again; it keeps what is done.')];
   context.output.result({ steps, ok: code === exitCodes.ok }, next.join('\n'));
   return code;
 }

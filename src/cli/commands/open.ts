@@ -12,6 +12,7 @@ import { taskHost } from '../../plan/task-address.ts';
 import { pages } from '../../protocols/components.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import { startStandaloneConsole } from '../../runtime/process/standalone-console.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { chosenTarget } from '../deploying/destination.ts';
@@ -63,7 +64,7 @@ async function addressOf(cluster: CliCluster, page: string, inBrowser: boolean):
   const address = pod ? findPodAddress(cluster, pod) : await findAppAddress(cluster, id, inBrowser);
   if (address) return address;
   throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no running task with a port`, {
-    hint: 'See `devcluster apps --tasks`.',
+    hint: adaptCommands('See `devcluster apps --tasks`.'),
   });
 }
 

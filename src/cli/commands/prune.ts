@@ -2,6 +2,7 @@ import { type ClusterSandboxes, findEndedSandboxes, removeEndedSandboxes } from 
 import { type PrunedClusters, pruneOwned } from '../../cluster/prune.ts';
 import { describeRemnant, findRemnants, type Remnant, removeRemnant } from '../../cluster/remnants.ts';
 import { endLeftCommands } from '../../operations/temporary/left-commands.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes, messageOf } from '../../support/errors.ts';
 import { sizeText } from '../../support/size-text.ts';
 import type { Context } from '../commands.ts';
@@ -60,7 +61,7 @@ async function pruneLeftovers(context: Context<'prune'>): Promise<Outcome> {
   if (lines.length === 0) return { removed: [], failed: [], isAnyLeft: all.some(({ skipped }) => skipped.length > 0) };
   // Nearly every cluster has ended tasks, and scripts count on success unless there are remnants.
   if (remnants.length === 0 && !context.globals.yes && !canAsk(context)) {
-    for (const line of [...lines, '`devcluster prune --yes` removes them.']) context.progress.note(line);
+    for (const line of [...lines, adaptCommands('`devcluster prune --yes` removes them.')]) context.progress.note(line);
     return { removed: [], failed: [], isAnyLeft: true };
   }
   await confirm(context, `Remove ${remnants.length === 1 && found.length === 0 ? 'it' : 'them'}?`, lines);

@@ -1,5 +1,6 @@
 import { removalOf } from '../../apps/deployments/removal.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
@@ -10,7 +11,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
   const id = appId(context.arguments.app);
   if (id === '/')
     throw new DevclusterError('usage', 'USAGE', `'${context.arguments.app}' is not an app`, {
-      hint: 'Name an app or a group, for instance /shop; `devcluster apps` lists them.',
+      hint: adaptCommands('Name an app or a group, for instance /shop; `devcluster apps` lists them.'),
     });
   const destination = await openApps(context);
   const change = await removalOf(destination.marathon, id);

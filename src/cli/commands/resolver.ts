@@ -10,6 +10,7 @@ import {
   warnOfLostResolver,
 } from '../../cluster/resolver.ts';
 import { describeMissingUdp } from '../../cluster/udp-check.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { retry } from '../../support/retry.ts';
 import type { Context } from '../commands.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
@@ -62,6 +63,6 @@ async function printStatus(
     ? `This machine finds ${name} at ${address}.`
     : installed
       ? `This machine does not find ${name}, though its resolver was told of '${record.name}'.`
-      : `This machine does not find ${name}; \`devcluster resolver install\` changes that.`;
+      : adaptCommands`This machine does not find ${name}; \`devcluster resolver install\` changes that.`;
   context.output.result({ installed, domain, finds: address !== undefined }, text);
 }

@@ -1,4 +1,5 @@
 import { findPod, readApp } from '../../apps/find-pod.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
@@ -10,7 +11,7 @@ export async function run(context: Context<'scale'>): Promise<number> {
   const text = context.arguments.instances;
   if (!/^\d+$/.test(text))
     throw new DevclusterError('usage', 'USAGE', `'${text}' is not a number of instances`, {
-      hint: `For instance: devcluster scale ${id} 3`,
+      hint: adaptCommands`For instance: devcluster scale ${id} 3`,
     });
   const destination = await openApps(context);
   const { marathon } = destination;

@@ -2,6 +2,7 @@ import { describeSource, type SecretSources, secretIn } from '../../apps/secrets
 import { parseDotenv } from '../../apps/secrets/dotenv.ts';
 import { checkSecretName, noSuchSecret, type SecretStore, secretPath } from '../../apps/secrets/store.ts';
 import { secretStore, storeSecrets } from '../../operations/secrets.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { namedPath, readTextFile } from '../../support/text-file.ts';
 import type { Context } from '../commands.ts';
@@ -20,11 +21,11 @@ export async function run(context: Context<'secret'>): Promise<void> {
   const name = context.arguments.name;
   switch (context.arguments.action) {
     case 'set':
-      return set(context, cluster, store, needed(name, 'devcluster secret set DB_PASSWORD'));
+      return set(context, cluster, store, needed(name, adaptCommands('devcluster secret set DB_PASSWORD')));
     case 'import':
-      return importFile(context, cluster, store, needed(name, 'devcluster secret import .env', 'file'));
+      return importFile(context, cluster, store, needed(name, adaptCommands('devcluster secret import .env'), 'file'));
     case 'remove':
-      return remove(context, store, needed(name, 'devcluster secret remove DB_PASSWORD'), cluster);
+      return remove(context, store, needed(name, adaptCommands('devcluster secret remove DB_PASSWORD')), cluster);
     default:
       return list(context, cluster);
   }
@@ -40,7 +41,7 @@ async function set(context: Context<'secret'>, cluster: CliCluster, store: Secre
   const value = secretIn(await readHidden(context, `Value of ${name}:`));
   if (value.length === 0)
     throw new DevclusterError('usage', 'NO_VALUE', `The value of '${name}' is empty`, {
-      hint: `Pipe it in: printf %s "$VALUE" | devcluster secret set ${name}`,
+      hint: adaptCommands`Pipe it in: printf %s "$VALUE" | devcluster secret set ${name}`,
     });
   const changed = await store.has(name);
   await store.set(name, value);
@@ -88,14 +89,15 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
   const heading = ['SECRET', 'FROM', 'CHANGED (UTC)'].map(context.output.style.bold);
   context.output.result(
     document,
-    rows.length === 0 ? 'No secrets. Set one with `devcluster secret set NAME`.' : formatTable([heading, ...rows]),
+    rows.length === 0
+      ? adaptCommands('No secrets. Set one with `devcluster secret set NAME`.')
+      : formatTable([heading, ...rows]),
   );
 }
 
 function from(sources: SecretSources['sources'], name: string): string {
   const source = sources[name];
-  // biome-ignore lint/complexity/noUselessStringRaw: programs read this value, and the build adapts no tagged literal
-  return source ? describeSource(source) : String.raw`devcluster secret`;
+  return source ? describeSource(source) : verbatim('devcluster secret');
 }
 
 async function remove(
@@ -118,7 +120,7 @@ async function remove(
 async function withUsers(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
   const users = await usersOf(cluster, names);
   if (users.length === 0) return text;
-  return `${text}\nTasks get it when they are restarted:\n${users.map((id) => `  devcluster restart-app ${id}`).join('\n')}`;
+  return `${text}\nTasks get it when they are restarted:\n${users.map((id) => adaptCommands`  devcluster restart-app ${id}`).join('\n')}`;
 }
 
 /** Apps that refer to one of the secrets, given by their paths; none if Marathon doesn't answer. */

@@ -13,6 +13,7 @@ import {
 } from '../../apps/targets.ts';
 import { createMarathonClient } from '../../clients/marathon.ts';
 import { readCertificates } from '../../support/certificates.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../support/errors.ts';
 import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import type { Context } from '../commands.ts';
@@ -58,7 +59,7 @@ async function add(context: Context<'target'>): Promise<void> {
   if (problem) context.progress.warn(`added, but it doesn't answer as expected: ${problem}`);
   context.output.result(
     { name, url, reachable: problem === undefined },
-    `The target '${name}' is added. Use it with --target ${name}, or for all commands with \`devcluster target use ${name}\`.`,
+    adaptCommands`The target '${name}' is added. Use it with --target ${name}, or for all commands with \`devcluster target use ${name}\`.`,
   );
 }
 
@@ -72,7 +73,7 @@ async function credentials(context: Context<'target'>, name: string): Promise<Pi
     const text = secretIn(await readHidden(context, `${what}:`)).toString('utf8');
     if (text !== '') return text;
     throw new DevclusterError('usage', 'NOTHING_GIVEN', `${what} is empty`, {
-      hint: 'Type it at the prompt, or pipe it in: printf %s "$PASSWORD" | devcluster target add …',
+      hint: adaptCommands('Type it at the prompt, or pipe it in: printf %s "$PASSWORD" | devcluster target add …'),
     });
   };
   if (user !== undefined) return { credentials: { user, password: await hidden(`Password of ${user} at ${name}`) } };
@@ -103,7 +104,7 @@ async function use(context: Context<'target'>): Promise<void> {
   await writeTargets(file, { ...known, current: name });
   context.output.result(
     { current: name },
-    `Commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
+    adaptCommands`Commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
   );
 }
 
@@ -145,6 +146,6 @@ function nameOf(context: Context<'target'>): string {
   const name = context.arguments.name;
   if (name) return name;
   throw new DevclusterError('usage', 'USAGE', 'Name a target', {
-    hint: 'For instance: devcluster target add shared https://marathon.example.com',
+    hint: adaptCommands('For instance: devcluster target add shared https://marathon.example.com'),
   });
 }

@@ -10,6 +10,7 @@ import {
   unreachableNodes,
 } from '../../operations/trash/content.ts';
 import { restoreApp } from '../../operations/trash/restore.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sizeText } from '../../support/size-text.ts';
 import type { Context } from '../commands.ts';
@@ -23,9 +24,13 @@ export async function run(context: Context<'trash'>): Promise<void> {
   const group = appId(app ?? '/');
   // As from a variable that isn't set; it must not mean all apps.
   if (app === '')
-    throw new DevclusterError('usage', 'USAGE', "'' is not an app", { hint: '`devcluster trash` lists them.' });
+    throw new DevclusterError('usage', 'USAGE', "'' is not an app", {
+      hint: adaptCommands('`devcluster trash` lists them.'),
+    });
   if (action === 'restore' && group === '/')
-    throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', { hint: '`devcluster trash` lists them.' });
+    throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', {
+      hint: adaptCommands('`devcluster trash` lists them.'),
+    });
   const destination = withTimeout(clusterApps(context, await openCluster(context)), context.options.timeout);
   if (action === 'restore') return restore(context, destination, group);
   const { marathon, cluster } = destination;
@@ -39,7 +44,7 @@ function warnOfNodes({ progress }: Context<'trash'>, { nodes }: ClusterTrash): v
   const reasons = {
     unreachable: 'the agent is unreachable, so some data may not be considered',
     upstream: 'upstream agents have no trash',
-    older: 'an older devcluster runs there, which has no trash; `devcluster up` upgrades it',
+    older: adaptCommands('an older devcluster runs there, which has no trash; `devcluster up` upgrades it'),
   };
   for (const [state, reason] of Object.entries(reasons)) {
     const names = nodes.filter((node) => node.state === state).map(({ node }) => node);
@@ -82,7 +87,7 @@ async function empty(context: Context<'trash'>, trash: ClusterTrash, group: stri
   await deleteRemovals(trash, doomed, context.signal);
   for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : [])
     context.progress.warn(
-      `The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
+      adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
     );
   const deleted = doomed.filter(hasData).map(documentOf);
   const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
@@ -105,7 +110,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
         'NOT_IN_TRASH',
         `No data of ${app} was found, but not all nodes could be asked`,
         {
-          hint: 'Run `devcluster up`, then this command again.',
+          hint: adaptCommands('Run `devcluster up`, then this command again.'),
         },
       );
     const message =
@@ -121,7 +126,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
 
 export function notInTrashHint(removals: readonly Removal[], app: string): string {
   const has = (id: string) => removals.some((each) => each.app === id && hasData(each));
-  if (has(app)) return '`devcluster trash` lists what it has; choose with --id.';
+  if (has(app)) return adaptCommands('`devcluster trash` lists what it has; choose with --id.');
   const entry = `${catalogGroup}${app}`;
-  return has(entry) ? `Did you mean ${restoreCommand(entry)}?` : '`devcluster trash` lists what it has.';
+  return has(entry) ? `Did you mean ${restoreCommand(entry)}?` : adaptCommands('`devcluster trash` lists what it has.');
 }

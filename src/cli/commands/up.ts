@@ -9,6 +9,7 @@ import { bringUp } from '../../operations/up.ts';
 import { componentsIn, servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { componentTable, forApps } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { exitCodes } from '../../support/errors.ts';
 import { trace } from '../../support/trace.ts';
@@ -68,9 +69,9 @@ function programsOf({ name, runtime, nodes }: ClusterPlan): string {
 }
 
 function nextStep(outcome: UpResult['outcome'], app: string | undefined): string {
-  if (app !== undefined) return `  devcluster logs ${app}`;
+  if (app !== undefined) return adaptCommands`  devcluster logs ${app}`;
   // An existing cluster has its apps; it isn't known whether the samples are among them.
-  return outcome === 'created' ? '  devcluster samples deploy' : '  devcluster logs -f';
+  return outcome === 'created' ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster logs -f');
 }
 
 function summary(result: UpResult, deployed: readonly Deployed[], troubles: readonly Trouble[], style: Style): string {
@@ -97,10 +98,12 @@ function summary(result: UpResult, deployed: readonly Deployed[], troubles: read
     ...(troubles.length > 0 ? ['', ...formatTroubles(troubles, style)] : []),
     '',
     'Try next:',
-    ...(present.includes('console') ? ['  devcluster open'] : []),
-    '  devcluster status',
-    ...(runsApps ? ['  devcluster apps', nextStep(outcome, apps[0])] : ['  devcluster logs -f']),
-    `  eval "$(devcluster env)"`,
-    '  devcluster down  # deletes its data too',
+    ...(present.includes('console') ? [adaptCommands('  devcluster open')] : []),
+    adaptCommands('  devcluster status'),
+    ...(runsApps
+      ? [adaptCommands('  devcluster apps'), nextStep(outcome, apps[0])]
+      : [adaptCommands('  devcluster logs -f')]),
+    adaptCommands`  eval "$(devcluster env)"`,
+    adaptCommands('  devcluster down  # deletes its data too'),
   ].join('\n');
 }

@@ -2,6 +2,7 @@ import { changedFields } from '../../apps/definitions/set-fields.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { readApp } from '../../apps/find-pod.ts';
 import { renewedLabels } from '../../apps/source/folder.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { sameJson } from '../../support/same-json.ts';
 import type { Context } from '../commands.ts';
@@ -14,7 +15,7 @@ export async function run(context: Context<'update'>): Promise<number> {
   const settings = context.options.set ?? [];
   if (settings.length === 0)
     throw new DevclusterError('usage', 'USAGE', 'Nothing to change', {
-      hint: `For instance: devcluster update ${id} --set env.COLOR=tomato`,
+      hint: adaptCommands`For instance: devcluster update ${id} --set env.COLOR=tomato`,
     });
   const destination = await openApps(context);
   const { marathon } = destination;

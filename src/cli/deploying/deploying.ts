@@ -4,6 +4,7 @@ import { settings } from '../../config/settings.ts';
 import { type Deployed, type Deployment, type DeployOptions, runDeployment } from '../../operations/deploy/deploy.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { exitCodes } from '../../support/errors.ts';
 import type { WaitingOptions } from '../app-commands.ts';
 import { configSources } from '../configuration.ts';
@@ -66,7 +67,7 @@ export function reportDeployments(
   const text = reported.map((result) =>
     'state' in result
       ? describeOutcome(result, removed)
-      : `deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
+      : adaptCommands`deployment ${result.deploymentId} goes on; see \`devcluster apps\``,
   );
   context.output.result({ deployments }, [...text, ...unchanged].join('\n'));
   return failed.length > 0 ? exitCodes.deployment : exitCodes.ok;

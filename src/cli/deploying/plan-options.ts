@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { projectNames } from '../../apps/definitions/files.ts';
 import type { PlanOptions } from '../../operations/deploy/plan.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Context } from '../commands.ts';
 import { clusterName } from '../open-cluster.ts';
@@ -24,6 +25,8 @@ export function definitionPaths(context: CommandContext<object, { file: string[]
   if (paths.length > 0) return paths;
   for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
   throw new DevclusterError('usage', 'NO_DEFINITIONS', 'There is no marathon.json (.yml, .yaml) in this folder', {
-    hint: 'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. `devcluster up` deploys the `apps` of devcluster.yml.',
+    hint: adaptCommands(
+      'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. `devcluster up` deploys the `apps` of devcluster.yml.',
+    ),
   });
 }

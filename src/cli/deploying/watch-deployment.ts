@@ -6,6 +6,7 @@ import { readTaskLogs } from '../../apps/tasks/logs.ts';
 import { deployPlanned, type PlannedDeployment, planDeployment } from '../../operations/deploy/plan.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, exitCodes } from '../../support/errors.ts';
 import { type FileWatch, watchFiles } from '../../support/file-watch.ts';
 import { isOpenPipe, namedPath } from '../../support/text-file.ts';
@@ -103,7 +104,9 @@ async function deployAgain(
       'WOULD_DELETE_DATA',
       `Not deployed: that would remove ${apps} with its data`,
       {
-        hint: 'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
+        hint: adaptCommands(
+          'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
+        ),
       },
     );
   }

@@ -1,14 +1,16 @@
 import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
 import type { AppTrouble, Endpoints, NodeReport } from '../../cluster/status.ts';
 import { type Component, components, componentTable, elected, portsOf, portTable } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import type { Style } from '../spec.ts';
 import { formatTable } from '../terminal/table.ts';
 import type { ShownStatus } from './disk.ts';
 
 export function formatStatus(status: ShownStatus, style: Style): string {
   if (status.dataKept)
-    return `The cluster '${status.name}' is down. Its data is kept: \`devcluster up\` starts it with that.`;
-  if (status.state === 'absent') return `There is no cluster '${status.name}'. Create it with \`devcluster up\`.`;
+    return adaptCommands`The cluster '${status.name}' is down. Its data is kept: \`devcluster up\` starts it with that.`;
+  if (status.state === 'absent')
+    return adaptCommands`There is no cluster '${status.name}'. Create it with \`devcluster up\`.`;
   const kind = [status.runtime, status.engine].filter(Boolean).join(', ');
   const lines = [`${style.bold(status.name)}  ${colored(status.state, style)}  ${style.dim(kind)}`, ''];
   const { endpoints, mesos, marathon, portForwarder } = status;

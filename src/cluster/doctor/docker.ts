@@ -15,6 +15,7 @@ import { describeEndpoint } from '../../runtime/docker/engine/endpoint.ts';
 import { type Engine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 import { checkNodeImage } from './node-image.ts';
@@ -185,7 +186,7 @@ async function disk(engine: Engine, info: EngineInfo): Promise<Finding | undefin
   return {
     state: free >= gigabyte / 2 ? 'note' : 'warning',
     title,
-    hint: `Images of upstream programs take some ${realNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
+    hint: adaptCommands`Images of upstream programs take some ${realNeeds.disk / gigabyte} GB, the embedded one 0.14 GB. \`devcluster images prune\` removes old ones of ours, \`docker system df\` shows the rest.`,
   };
 }
 

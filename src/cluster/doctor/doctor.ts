@@ -9,6 +9,7 @@ import type { ClusterPlan } from '../../plan/types.ts';
 import { whyNotFree } from '../../runtime/places/free-port.ts';
 import { tellsOwners } from '../../runtime/process/access.ts';
 import { findPrograms } from '../../runtime/process/programs.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { describeContention } from '../../support/contention.ts';
 import { messageOf } from '../../support/errors.ts';
 import { openFileView } from '../../support/file-view.ts';
@@ -180,7 +181,9 @@ async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
     return {
       state: 'note',
       title: `Tasks of local clusters can resolve the cluster's DNS names only by asking $MESOS_DNS_SERVER (${messageOf(error)})`,
-      hint: "This system doesn't allow private mounts. `devcluster resolver install` sets up the names for the whole machine.",
+      hint: adaptCommands(
+        "This system doesn't allow private mounts. `devcluster resolver install` sets up the names for the whole machine.",
+      ),
     };
   }
 }

@@ -1,5 +1,6 @@
 import type { NodePlan } from '../../plan/types.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
@@ -12,7 +13,9 @@ export function holdTimeout(runtime: Runtime, seconds: number): { runtime: Runti
   const inTime = (node: NodePlan, what: string, request: () => Promise<void>) => {
     const late = () =>
       new DevclusterError('timeout', 'NOT_READY', `${node.name} did not ${what} within the timeout of ${seconds} s`, {
-        hint: 'Give it longer with --timeout. `devcluster status` shows what runs now, and `devcluster start` starts the rest.',
+        hint: adaptCommands(
+          'Give it longer with --timeout. `devcluster status` shows what runs now, and `devcluster start` starts the rest.',
+        ),
         details: { service: node.name, reason: `it did not ${what} in time`, pending: [], log: [] },
       });
     return byDeadline(request(), deadline + graceMs, late);

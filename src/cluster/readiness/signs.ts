@@ -1,18 +1,23 @@
 import type { Sign } from '../../components/definition.ts';
 import { definitions } from '../../components/index.ts';
 import type { Component } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 
 /** Messages by which Mesos, JVMs and Docker show what is missing, whichever program runs. The first match counts. */
 const general: readonly Sign[] = [
   {
     code: 'OUT_OF_MEMORY',
     text: /Could not reserve enough space for (the )?.*object heap|Invalid maximum heap size|insufficient memory for the Java Runtime/,
-    hint: 'Its heap is set larger than the available memory. Reduce it (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx512m); `devcluster doctor` shows how much memory Docker has.',
+    hint: adaptCommands(
+      'Its heap is set larger than the available memory. Reduce it (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx512m); `devcluster doctor` shows how much memory Docker has.',
+    ),
   },
   {
     code: 'OUT_OF_MEMORY',
     text: /java\.lang\.OutOfMemoryError|Cannot allocate memory|ended with code 137\b/,
-    hint: 'It ran out of memory, or was killed for using too much. For Marathon and ZooKeeper set a larger heap (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx1g); `devcluster doctor` shows how much memory the Docker host has.',
+    hint: adaptCommands(
+      'It ran out of memory, or was killed for using too much. For Marathon and ZooKeeper set a larger heap (components.<name>.env: JAVA_OPTS or JVMFLAGS, like -Xmx1g); `devcluster doctor` shows how much memory the Docker host has.',
+    ),
   },
   {
     code: 'UNKNOWN_FLAG',
@@ -27,7 +32,9 @@ const general: readonly Sign[] = [
   {
     code: 'NO_SUCH_PROGRAM',
     text: /executable file not found|no such file or directory: unknown|: not found$|\[FATAL tini \(\d+\)\] exec .* failed: No such file|ended with code 127\b/m,
-    hint: "The image has no such program: it isn't what its name says, or it starts differently. Use an image of one of the sets (`devcluster images list`).",
+    hint: adaptCommands(
+      "The image has no such program: it isn't what its name says, or it starts differently. Use an image of one of the sets (`devcluster images list`).",
+    ),
   },
   {
     code: 'UNKNOWN_FLAG',

@@ -4,6 +4,7 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import type { Component } from '../../protocols/components.ts';
 import type { Runtime } from '../../runtime/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { contention, describeContention } from '../../support/contention.ts';
 import { byDeadline } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -114,7 +115,7 @@ function shortList(words: readonly string[], most = 5): string {
 const diskFull = {
   kind: 'missing',
   code: 'DISK_FULL',
-  hint: 'The disk is full. Free some space, then run `devcluster up` again.',
+  hint: adaptCommands('The disk is full. Free some space, then run `devcluster up` again.'),
 } as const;
 
 /** Services report a full disk in different ways, or not at all, so it is checked here. */
@@ -128,7 +129,7 @@ const causes = [
     text: /EADDRINUSE|address already in use/i,
     kind: 'conflict',
     code: 'PORT_IN_USE',
-    hint: 'Another program has taken the port; stop that process, then run `devcluster up` again.',
+    hint: adaptCommands('Another program has taken the port; stop that process, then run `devcluster up` again.'),
   },
   { text: /ENOSPC|no space left/, ...diskFull },
   {
@@ -136,17 +137,19 @@ const causes = [
     text: /Nothing was changed/,
     kind: 'missing',
     code: 'DATA_DAMAGED',
-    hint: 'Do what the reason says, then run `devcluster up` again. `devcluster down` is no repair: it deletes all apps and data of the cluster.',
+    hint: adaptCommands(
+      'Do what the reason says, then run `devcluster up` again. `devcluster down` is no repair: it deletes all apps and data of the cluster.',
+    ),
   },
 ] as const;
 
 function generalHint({ limit }: ReadinessFailure) {
   if (!limit) {
-    const hint = 'Its log says why; `devcluster up --keep-failed` keeps everything for a closer look.';
+    const hint = adaptCommands('Its log says why; `devcluster up --keep-failed` keeps everything for a closer look.');
     return { kind: 'timeout', code: 'SERVICE_FAILED', hint } as const;
   }
   const longer = limit.of === 'service' ? `timeouts.service above ${limit.seconds} in devcluster.yml` : '--timeout';
-  const hint = `Give it longer with ${longer}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
+  const hint = adaptCommands`Give it longer with ${longer}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
   return { kind: 'timeout', code: 'NOT_READY', hint } as const;
 }
 

@@ -7,6 +7,7 @@ import { removedBy } from '../../apps/deployments/plan-changes.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { changeUnansweredWithin } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError, ifFound } from '../../support/errors.ts';
 import type { Step } from '../../support/progress.ts';
@@ -77,7 +78,7 @@ export async function runDeployment(
   const before = options.rollback ? await readSnapshot(marathon) : undefined;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + Math.max(0, timeoutMs - (destination.timeout?.restart() ?? 0));
-  const goesOn = `'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
+  const goesOn = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
   let submitted: string | undefined;
   let hasFailed = false;
   const submit = async (one: Change) => {

@@ -6,6 +6,7 @@ import { findSourceFolder } from '../../apps/source/folder.ts';
 import type { Trouble } from '../../apps/troubles/trouble.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, ifFound, messageOf } from '../../support/errors.ts';
 import type { OperationContext } from '../context.ts';
 import { type Destination, evidenceAt } from '../destination.ts';
@@ -41,7 +42,7 @@ export async function rollBack(
     return new DevclusterError(kind, 'ROLLED_BACK', message, { hint, details, cause: error });
   } catch (failure) {
     step?.fail(messageOf(failure));
-    const hint = ['It could not be rolled back either; see `devcluster apps`.', ...files].join('\n');
+    const hint = [adaptCommands('It could not be rolled back either; see `devcluster apps`.'), ...files].join('\n');
     return new DevclusterError(kind, error.code, message, { hint, details, cause: error });
   }
 }

@@ -1,6 +1,7 @@
 import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { shellLine, shellWord } from '../../support/shell-word.ts';
 
@@ -42,10 +43,10 @@ export function jobAdvice(
   if (!lacksFiles(output, runtime)) return undefined;
   const line = shellLine(command);
   if (runtime === 'docker')
-    return `Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
+    return adaptCommands`Nodes in Docker have none of your files and few programs. Use an image that has them: \`devcluster job run --image IMAGE -- ${line}\`, or a task of an app: \`devcluster exec APP -- ${line}\`.`;
   if (command.some((word) => word.includes(folder))) return undefined;
   const here = shellWord(`cd ${shellLine([folder])} && exec ${line}`);
-  return `Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
+  return adaptCommands`Jobs start in an empty folder. To run it in this one: \`devcluster job run -- sh -c ${here}\``;
 }
 
 function withHint(error: DevclusterError, lines: readonly (string | undefined)[]): DevclusterError {

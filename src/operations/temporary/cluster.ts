@@ -10,6 +10,7 @@ import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import type { OperationContext, Variables } from '../context.ts';
 import { clusterApps } from '../destination.ts';
@@ -63,7 +64,9 @@ export async function startTemporary(
 /** Handles a failed removal that follows another failure, which it must not hide. */
 export function warnNotRemoved({ progress }: OperationContext, name: string): (error: unknown) => void {
   return (error) =>
-    progress.warn(`'${name}' was not removed: ${messageOf(error)}. If it stays, run \`devcluster prune --test\`.`);
+    progress.warn(
+      adaptCommands`'${name}' was not removed: ${messageOf(error)}. If it stays, run \`devcluster prune --test\`.`,
+    );
 }
 
 /** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */

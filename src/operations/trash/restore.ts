@@ -2,6 +2,7 @@
  * Restores a removal: marks its entries, lets Marathon create the app's volumes, stops the app, swaps the data in, and
  * starts the app. Each step can be repeated, and the marks say what is done, so running it again finishes it.
  */
+
 import { catalogGroup } from '../../apps/catalog/installed.ts';
 import { definitionOf } from '../../apps/definitions/answers.ts';
 import { isPod } from '../../apps/definitions/definition.ts';
@@ -24,6 +25,7 @@ import {
 } from '../../cluster/trash.ts';
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import type { RestoreMark } from '../../protocols/trash.ts';
+import { adaptCommands, verbatim } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { inStep } from '../../support/progress.ts';
@@ -72,7 +74,7 @@ export function restoreApp(
   { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
   options: Options,
 ): Promise<Restored> {
-  const turn = { id: app, doing: 'devcluster trash restore', timeoutSeconds: options.timeoutSeconds };
+  const turn = { id: app, doing: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
   return inTurn(context, destination, turn, async () => {
     const { signal, lastWords } = context;
     const trash = await readTrash({ plan: destination.cluster.plan, marathon: destination.marathon }, app, signal);
@@ -117,7 +119,7 @@ async function prepare(restore: Restore): Promise<RestoreMark> {
     for (const { node, ...entry } of entries)
       await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} has no persistent volume '${lacking}' any more`, {
-      hint: `\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
+      hint: adaptCommands`\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
     });
   }
   const earlier = entries.find((entry) => entry.restore)?.restore;
@@ -149,7 +151,9 @@ async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
   const moves = entries.filter(({ id, node }) => assigned.get(id)?.node !== node);
   if (moves.length === 0) return;
   const targets = [...new Set(moves.map(({ id }) => assigned.get(id)?.node))].join(', ');
-  const lookUp = isWithin(removal.app, catalogGroup) ? '`devcluster env` prints its URL' : '`devcluster apps` shows it';
+  const lookUp = isWithin(removal.app, catalogGroup)
+    ? adaptCommands('`devcluster env` prints its URL')
+    : adaptCommands('`devcluster apps` shows it');
   progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${lookUp}`);
 }
 
@@ -184,7 +188,9 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
     const holders = current ? holdersOf(removal.app, await readTrashes(cluster.plan, signal), current) : [];
     if (current && holders.length >= wanted) return { current, holders };
     const message = `${removal.app} has volumes for ${holders.length} of ${wanted} instances`;
-    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, { hint: '`devcluster apps` says why.' });
+    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
+      hint: adaptCommands('`devcluster apps` says why.'),
+    });
   };
   return retry(look, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
 }
@@ -232,7 +238,7 @@ function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current):
     if (away.length > 0) throw nodesDown(`A volume of ${app}`, away);
     if (nodes.every(({ state }) => state === 'ready')) return [];
     throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
-      hint: '`devcluster up` upgrades nodes of an older devcluster.',
+      hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
     });
   });
 }
@@ -282,7 +288,7 @@ function instancesIn({ entries }: Removal): number {
 function nodesDown(what: string, nodes: readonly string[]): DevclusterError {
   const message = `${what} needs ${nodes.join(' or ')}, whose agent is unreachable`;
   return new DevclusterError('missing', 'NODE_NOT_RUNNING', message, {
-    hint: 'Bring it back with `devcluster up`, then run the command again.',
+    hint: adaptCommands('Bring it back with `devcluster up`, then run the command again.'),
   });
 }
 

@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { unitVariable } from './containers.ts';
 import { engineMessage, statusOf } from './engine/errors.ts';
@@ -102,7 +103,7 @@ async function endOf(exec: Docker.Exec, stream: NodeJS.ReadableStream): Promise<
 function notRunning(error: unknown, name: string): unknown {
   if (statusOf(error) !== 404 && statusOf(error) !== 409) return error;
   return new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${name} is not running: ${engineMessage(error)}`, {
-    hint: `Run 'devcluster start ${name}', or 'devcluster node resume ${name}' when it is paused.`,
+    hint: adaptCommands`Run 'devcluster start ${name}', or 'devcluster node resume ${name}' when it is paused.`,
   });
 }
 

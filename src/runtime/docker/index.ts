@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import type Docker from 'dockerode';
 import { nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan, PortName, Site, UnitPlan } from '../../plan/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { Progress } from '../../support/progress.ts';
 import { settleAll } from '../../support/settle.ts';
@@ -146,7 +147,7 @@ async function pause(docker: Docker, plan: ClusterPlan, node: NodePlan): Promise
   const state = container?.state ?? 'not there';
   if (state !== 'running' && state !== 'paused')
     throw new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${node.name} of '${plan.name}' is ${state}`, {
-      hint: `Run 'devcluster start ${node.name}' first.`,
+      hint: adaptCommands`Run 'devcluster start ${node.name}' first.`,
     });
   await pauseNode(docker, plan, node);
 }

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import type { PortName, PortRange } from '../../plan/types.ts';
 import { portNames } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { SiteRequest } from '../types.ts';
 import { type Place, portsOf } from './claims.ts';
@@ -155,7 +156,9 @@ export async function nextBlock(
       });
   }
   throw new DevclusterError('conflict', 'NO_PORTS_LEFT', `There is no free block of ports left at ${address}`, {
-    hint: "'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one, and deletes its data.",
+    hint: adaptCommands(
+      "'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one, and deletes its data.",
+    ),
   });
 }
 

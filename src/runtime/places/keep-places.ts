@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { NodeSite, PortRange, Site } from '../../plan/types.ts';
 import { type PortName, portNames } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { SiteRequest } from '../types.ts';
 import { portsOf } from './claims.ts';
@@ -34,7 +35,7 @@ export async function keepPlaces(
         'SITE_CHANGED',
         `The cluster was created with port ${had[name]} for ${name}, but the configuration has ${request.ports[name]} now`,
         {
-          hint: `Set it to ${had[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
+          hint: adaptCommands`Set it to ${had[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
         },
       );
   const shares =
@@ -103,7 +104,9 @@ async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken
       'ADDRESS_IN_USE',
       `${site.address} of ${site.name} now belongs to the cluster '${basename(rival.cluster ?? '')}'`,
       {
-        hint: "'devcluster down --keep-data' and 'devcluster up' give this cluster other addresses, and keep its data.",
+        hint: adaptCommands(
+          "'devcluster down --keep-data' and 'devcluster up' give this cluster other addresses, and keep its data.",
+        ),
       },
     );
   await Promise.all(
@@ -116,7 +119,9 @@ async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken
         'PORT_IN_USE',
         `Port ${problem.port} (${name}) at ${problem.address}, which ${site.name} had before, ${describeProblem(problem, taken)}`,
         {
-          hint: "Stop that process. Or 'devcluster down --keep-data' and 'devcluster up' get other ports, and keep the cluster's data.",
+          hint: adaptCommands(
+            "Stop that process. Or 'devcluster down --keep-data' and 'devcluster up' get other ports, and keep the cluster's data.",
+          ),
           details: { port: problem.port, name, address: problem.address },
         },
       );

@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { nodeDefaults } from '../../config/settings.ts';
 import type { NodeSite, PortRange, Site } from '../../plan/types.ts';
 import { mergeRanges } from '../../protocols/mesos/ranges.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { SiteRequest } from '../types.ts';
 import { clash, portsOf } from './claims.ts';
@@ -77,7 +78,9 @@ export function findLocalPorts(
       'NO_PORTS_LEFT',
       `There are no ${count} consecutive ports left for the tasks of ${node}`,
       {
-        hint: "Give nodes fewer task ports, or remove another cluster of 'devcluster list' with 'devcluster down -c NAME', which deletes its data.",
+        hint: adaptCommands(
+          "Give nodes fewer task ports, or remove another cluster of 'devcluster list' with 'devcluster down -c NAME', which deletes its data.",
+        ),
       },
     );
   };
@@ -119,7 +122,9 @@ export function refuseRivals(node: string, kept: LocalPorts, taken: Taken): void
     'TASK_PORTS_IN_USE',
     `Task ports ${taskPorts.begin}-${taskPorts.end} of ${node} now belong to the cluster '${basename(rival.cluster ?? '')}'`,
     {
-      hint: "Only one of the two clusters can have them. 'devcluster down -c NAME' removes the one that you can spare, and deletes its data.",
+      hint: adaptCommands(
+        "Only one of the two clusters can have them. 'devcluster down -c NAME' removes the one that you can spare, and deletes its data.",
+      ),
     },
   );
 }

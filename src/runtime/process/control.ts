@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type ControlClient, ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, systemCode } from '../../support/errors.ts';
 import { signalProcess, stateOf } from '../../support/process.ts';
 import { sleep } from '../../support/retry.ts';
@@ -62,7 +63,10 @@ export async function runningHost(
   const { state, record } = await findHost(own);
   if (state === 'running' && record) return record;
   throw new DevclusterError('conflict', 'NODE_NOT_RUNNING', `${node} of '${cluster}' is ${state}`, {
-    hint: state === 'paused' ? `Run 'devcluster node resume ${node}' first.` : `Run 'devcluster start ${node}' first.`,
+    hint:
+      state === 'paused'
+        ? adaptCommands`Run 'devcluster node resume ${node}' first.`
+        : adaptCommands`Run 'devcluster start ${node}' first.`,
   });
 }
 
@@ -71,13 +75,17 @@ export function socketMissing(node: string, { controlSocket }: HostRecord): Devc
     'missing',
     'CONTROL_SOCKET_MISSING',
     `${node} can't be controlled: its control socket ${controlSocket} is gone`,
-    { hint: 'Run `devcluster up`, which repairs it and keeps tasks and data. Then run this command again.' },
+    {
+      hint: adaptCommands(
+        'Run `devcluster up`, which repairs it and keeps tasks and data. Then run this command again.',
+      ),
+    },
   );
 }
 
 function controlFailed(node: string, cause: ControlError): DevclusterError {
   return new DevclusterError('unexpected', 'CONTROL_FAILED', `A request to ${node} failed: ${cause.message}`, {
-    hint: `See \`devcluster logs ${node}\`. \`devcluster restart ${node}\` restarts the node and its tasks, and keeps its data.`,
+    hint: adaptCommands`See \`devcluster logs ${node}\`. \`devcluster restart ${node}\` restarts the node and its tasks, and keeps its data.`,
     cause,
   });
 }

@@ -2,6 +2,7 @@ import { constants } from 'node:os';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
 import { readTaskRecord } from '../../protocols/mesos/task-processes.ts';
 import { surroundingsOf } from '../../protocols/mesos/task-surroundings.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { enterView } from '../../support/file-view.ts';
 import { isAlive } from '../../support/process.ts';
@@ -48,7 +49,7 @@ async function placeOf({ id, sandbox }: TaskPlace) {
   const record = await readTaskRecord(sandbox);
   if (!record || record.end || !isAlive(record.leader))
     throw new DevclusterError('notFound', 'TASK_ENDED', `The task '${id}' is no longer running`, {
-      hint: 'See `devcluster apps --tasks`.',
+      hint: adaptCommands('See `devcluster apps --tasks`.'),
     });
   const { environment, uid, gid } = await surroundingsOf(sandbox, record.leader).catch((error: unknown) => {
     throw new DevclusterError('missing', 'NO_TASK_ENVIRONMENT', `The environment of '${id}' can't be read`, {

@@ -6,6 +6,7 @@ import type { Component } from '../../protocols/components.ts';
 import { ControlError, createControlClient, type HostRecord } from '../../protocols/control.ts';
 import { writeHostRecord } from '../../protocols/host-record.ts';
 import { noteStop } from '../../protocols/mesos/task-processes.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, valueOr } from '../../support/errors.ts';
 import { signalProcess } from '../../support/process.ts';
 import type { TaggedProcess } from '../../support/process-tree.ts';
@@ -157,7 +158,9 @@ function refuseToCutPrograms(node: NodePlan): void {
       'missing',
       'PARTITION_NOT_POSSIBLE',
       `${node.name} can't be cut off: it runs the upstream ${real.component}, and only the embedded servers support this`,
-      { hint: `Use 'devcluster node pause ${node.name}', or a cluster with the embedded ${real.component}.` },
+      {
+        hint: adaptCommands`Use 'devcluster node pause ${node.name}', or a cluster with the embedded ${real.component}.`,
+      },
     );
 }
 

@@ -1,3 +1,4 @@
+import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../../support/errors.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
@@ -125,14 +126,18 @@ function refusal(error: unknown, status: number): unknown {
       'missing',
       'DISK_FULL',
       `Docker's disk is full: ${text}`,
-      "Free some space (docker system df shows what takes it; 'devcluster images prune' removes old images of devcluster).",
+      adaptCommands(
+        "Free some space (docker system df shows what takes it; 'devcluster images prune' removes old images of devcluster).",
+      ),
     );
   if (/port is already allocated|address already in use|failed to bind host port/i.test(text))
     return make(
       'conflict',
       'PORT_IN_USE',
       `A port is in use: ${text}`,
-      "Run `devcluster up` again to get others, or stop the process that has it; fixed ones are in the configuration's `ports`.",
+      adaptCommands(
+        "Run `devcluster up` again to get others, or stop the process that has it; fixed ones are in the configuration's `ports`.",
+      ),
     );
   if (
     /executable file not found|: no such file or directory(: unknown)?$|exec: .*(permission denied|is a directory)/i.test(
@@ -143,14 +148,18 @@ function refusal(error: unknown, status: number): unknown {
       'missing',
       'NO_SUCH_PROGRAM',
       `The image doesn't have the program that it should start: ${programOf(text)}`,
-      "It isn't what its name says, or starts differently. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
+      adaptCommands(
+        "It isn't what its name says, or starts differently. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
+      ),
     );
   if (/unable to find user|no matching entries in passwd/i.test(text))
     return make(
       'missing',
       'NO_SUCH_USER',
       `The image doesn't have the user that its program should run as: ${text}`,
-      "It isn't what its name says. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
+      adaptCommands(
+        "It isn't what its name says. Use an image of one of the sets (`devcluster images list`), or --engine embedded for this component.",
+      ),
     );
   if (/exec format error|does not match the (specified|detected) (host )?platform|no matching manifest/i.test(text))
     return make(
@@ -167,7 +176,12 @@ function refusal(error: unknown, status: number): unknown {
       'Remove that container (`docker rm --force` with its id), then run the command again.',
     );
   if (/No such image/i.test(text))
-    return make('missing', 'NO_SUCH_IMAGE', text, 'Fetch it with `devcluster images pull`, or use --engine embedded.');
+    return make(
+      'missing',
+      'NO_SUCH_IMAGE',
+      text,
+      adaptCommands('Fetch it with `devcluster images pull`, or use --engine embedded.'),
+    );
   if (status === 500 && /cannot connect|connection refused|shutting down/i.test(text))
     return make('missing', 'NO_DOCKER', `The Docker engine is not working: ${text}`, `Look at its log, ${wayOut}`);
   return new DevclusterError('unexpected', 'DOCKER_REFUSED', `Docker refuses: ${text}`, {

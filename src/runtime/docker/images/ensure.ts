@@ -1,4 +1,5 @@
 import type Docker from 'dockerode';
+import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../../support/errors.ts';
 import { createLimiter } from '../../../support/limiter.ts';
 import type { Progress, Step } from '../../../support/progress.ts';
@@ -177,7 +178,7 @@ function notHere(missing: readonly WantedImage[]): DevclusterError {
     'IMAGES_MISSING',
     `${names.length === 1 ? 'An image is' : 'Images are'} not on the Docker host: ${names.join(', ')}`,
     {
-      hint: 'Pull them with `devcluster images pull`, leave out --pull never, or use --engine embedded.',
+      hint: adaptCommands('Pull them with `devcluster images pull`, leave out --pull never, or use --engine embedded.'),
       details: { missing: names },
     },
   );

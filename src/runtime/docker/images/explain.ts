@@ -1,3 +1,4 @@
+import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { parseReference } from './reference.ts';
 
@@ -57,7 +58,9 @@ const reasons: readonly Reason[] = [
     code: 'DISK_FULL',
     message: ({ reference, text }) => `Docker's disk is too full for ${reference}: ${text}`,
     hint: () =>
-      "Free some space (docker system df shows what takes it; 'devcluster images prune' removes old images of devcluster), then pull again: existing layers are not downloaded again.",
+      adaptCommands(
+        "Free some space (docker system df shows what takes it; 'devcluster images prune' removes old images of devcluster), then pull again: existing layers are not downloaded again.",
+      ),
   },
   {
     matches: /no matching manifest|does not match the specified platform|image operating system/i,
@@ -81,7 +84,7 @@ const reasons: readonly Reason[] = [
     message: ({ registry, repository, digest, text }) =>
       `${registry} no longer has the ${repository} that devcluster.lock pins (${digest?.slice(0, 19)}…): ${text}`,
     hint: ({ instead }) =>
-      `Pull the tag's current image with 'devcluster images pull --update', which pins it.${instead}`,
+      adaptCommands`Pull the tag's current image with 'devcluster images pull --update', which pins it.${instead}`,
   },
   {
     matches: notThere,

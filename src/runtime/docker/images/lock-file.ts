@@ -1,4 +1,5 @@
 import { thisBuild } from '../../../support/build.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../../support/errors.ts';
 import { writeFileAtomic } from '../../../support/files.ts';
 import { readTextFile } from '../../../support/text-file.ts';
@@ -16,7 +17,9 @@ export async function readPins(file: string): Promise<PinnedDigests> {
     const { version, images } = JSON.parse(text) as { version?: unknown; images?: Record<string, unknown> };
     if (typeof version === 'number' && version > 1)
       throw new DevclusterError('usage', 'LOCK_FILE_INVALID', `${file} was written by a newer devcluster`, {
-        hint: 'Install that version. Without the file, `devcluster images pull` pins the current digests.',
+        hint: adaptCommands(
+          'Install that version. Without the file, `devcluster images pull` pins the current digests.',
+        ),
       });
     if (version !== 1 || typeof images !== 'object' || images === null)
       throw new Error('it is not a lock file of devcluster');
@@ -28,7 +31,9 @@ export async function readPins(file: string): Promise<PinnedDigests> {
     if (error instanceof DevclusterError) throw error;
     if (['ENOENT', 'ENOTDIR'].includes(systemCode(error) ?? '')) return {};
     throw new DevclusterError('usage', 'LOCK_FILE_INVALID', `${file} can't be used: ${messageOf(error)}`, {
-      hint: 'Restore it from version control. Without the file, `devcluster images pull` pins the current digests.',
+      hint: adaptCommands(
+        'Restore it from version control. Without the file, `devcluster images pull` pins the current digests.',
+      ),
     });
   }
 }

@@ -4,6 +4,7 @@ import { labels, portForwarderName } from '../../../components/docker-names.ts';
 import { tasksAt } from '../../../plan/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../plan/types.ts';
 import type { ForwardedNode, ForwarderSpec, ForwarderStatus } from '../../../protocols/port-forwarder.ts';
+import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { retry } from '../../../support/retry.ts';
 import type { PortsStatus } from '../../types.ts';
@@ -111,7 +112,9 @@ export async function openPorts(
       'PORT_IN_USE',
       `Ports of the cluster can't be opened: ${services.join('; ')}`,
       {
-        hint: "Stop the processes that use them, then run `devcluster up`. Or `devcluster down --keep-data` and `devcluster up` get other ports, and keep the cluster's data.",
+        hint: adaptCommands(
+          "Stop the processes that use them, then run `devcluster up`. Or `devcluster down --keep-data` and `devcluster up` get other ports, and keep the cluster's data.",
+        ),
       },
     );
 }
@@ -123,7 +126,9 @@ async function describeTimeout(docker: Docker, name: string, timeoutMs: number):
   const lines = [`The port forwarder did not open its ports within ${timeoutMs / 1000} s`];
   if (log.length > 0) lines.push('Its last log lines:', ...log);
   return new DevclusterError('timeout', 'NOT_READY', lines.join('\n'), {
-    hint: 'Give it longer with timeouts.service and timeouts.up in devcluster.yml, or look closer with `devcluster up --keep-failed`.',
+    hint: adaptCommands(
+      'Give it longer with timeouts.service and timeouts.up in devcluster.yml, or look closer with `devcluster up --keep-failed`.',
+    ),
   });
 }
 

@@ -1,0 +1,1 @@
+export function findUnmarkedCommandLines(source: string, commandNames: string[]): { start: number; end: number }[];
