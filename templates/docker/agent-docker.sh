@@ -20,7 +20,7 @@ if [ -z "$real" ]; then
   done
 fi
 if ! command -v "$real" >/dev/null 2>&1; then
-  say 'there is no docker command in this image; see docs/real-engine.md'
+  say 'there is no docker command in this image; see docs/upstream.md'
   exit 127
 fi
 

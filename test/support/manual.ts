@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
-export const pages = ['README.md', 'docs/apps.md', 'docs/fixture.md'] as const;
+export const pages = ['README.md', 'docs/apps.md', 'docs/testing.md'] as const;
 type Page = (typeof pages)[number];
 
 /** The blocks that tests run, each with a text that no other block of its page has. */
@@ -20,9 +20,9 @@ export const runBlocks = {
   setSecrets: ['docs/apps.md', 'secret set'],
   useSecrets: ['docs/apps.md', '{{secret.'],
   playbook: ['docs/apps.md', 'ansible-playbook'],
-  vitest: ['docs/fixture.md', 'npx vitest run'],
-  nodeTest: ['docs/fixture.md', 'node --test'],
-  gitlab: ['docs/fixture.md', 'when: on_failure'],
+  vitest: ['docs/testing.md', 'npx vitest run'],
+  nodeTest: ['docs/testing.md', 'node --test'],
+  gitlab: ['docs/testing.md', 'when: on_failure'],
 } as const satisfies Record<string, readonly [Page, string]>;
 
 /** The blocks that can't run locally as written, and why. */
@@ -30,9 +30,9 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   ['README.md', '"image": "node:20"', 'pulls an image from a registry'],
   ['docs/apps.md', '"image": "node:20"', 'pulls an image from a registry'],
   ['docs/apps.md', 'target add', 'needs a Marathon and a registry on other machines'],
-  ['docs/fixture.md', 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
-  ['docs/fixture.md', 'uses: OWNER/devcluster', "needs GitHub's runners"],
-  ['docs/fixture.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
+  ['docs/testing.md', 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
+  ['docs/testing.md', 'uses: OWNER/devcluster', "needs GitHub's runners"],
+  ['docs/testing.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
 ];
 
 /** The commands that are left out of blocks that run, and why. */

@@ -16,7 +16,7 @@ it('every block that is said to run is used by a test', () => {
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`block('${name}')`))).toEqual([]);
 });
 
-it('docs/fixture.md installs the file that npm pack writes', () => {
+it('docs/testing.md installs the file that npm pack writes', () => {
   const { name, version } = JSON.parse(read('package.json'));
-  expect(read('docs/fixture.md')).toContain(`/${name}-${version}.tgz`);
+  expect(read('docs/testing.md')).toContain(`/${name}-${version}.tgz`);
 });
