@@ -1,5 +1,7 @@
+import { createBackoff } from './backoff.ts';
+
 export interface RetryOptions {
-  /** First pause in milliseconds; doubles up to `maxDelayMs`. */
+  /** The first delay in milliseconds, which doubles up to `maxDelayMs`. */
   delayMs?: number;
   maxDelayMs?: number;
   /** After this many milliseconds the last error is thrown; default: unlimited. */
@@ -15,10 +17,11 @@ export interface RetryOptions {
  */
 export async function retry<T>(attempt: (signal?: AbortSignal) => Promise<T>, options: RetryOptions = {}): Promise<T> {
   const { maxDelayMs = 1000, timeoutMs = Number.POSITIVE_INFINITY, signal } = options;
-  let delayMs = options.delayMs ?? 10;
+  const backoff = createBackoff({ firstMs: options.delayMs ?? 10, maxMs: maxDelayMs });
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     signal?.throwIfAborted();
+    const delayMs = backoff.next();
     try {
       return await attempt(signal);
     } catch (error) {
@@ -26,7 +29,6 @@ export async function retry<T>(attempt: (signal?: AbortSignal) => Promise<T>, op
       if (performance.now() + delayMs > deadline) throw error;
     }
     await sleep(delayMs, signal);
-    delayMs = Math.min(delayMs * 2, maxDelayMs);
   }
 }
 
