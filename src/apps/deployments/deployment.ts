@@ -18,8 +18,11 @@ import type { FailedTask } from './failed-task.ts';
 
 /** How a deployment ended, as `deploy --json` prints it. */
 export interface DeploymentOutcome extends DeploymentEnd {
+  /** Marathon's id for the deployment. */
   id: string;
+  /** The version that Marathon gave to the deployed definitions, which is a timestamp. */
   version: string;
+  /** How long the deployment took, in seconds. */
   seconds: number;
   /**
    * The task that failed last, even if the deployment then succeeded.

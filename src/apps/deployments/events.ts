@@ -12,11 +12,13 @@ import { createInstanceProgress } from './instance-progress.ts';
 
 /** How Marathon ended a deployment. */
 export interface DeploymentEnd {
+  /** Whether the deployment completed. It is `'failed'` if it was cancelled or replaced by another one. */
   state: 'success' | 'failed';
-  /** The apps and pods that it affected. */
+  /** The ids of the apps and pods that the deployment affected. */
   apps: string[];
-  /** Those of them that it removed; absent if none. */
+  /** The ids of the apps and pods that the deployment removed. The field is absent if it removed none. */
   removed?: string[];
+  /** Why the deployment failed, if it did. */
   reason?: string;
 }
 
