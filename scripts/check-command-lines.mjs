@@ -13,7 +13,7 @@ const marks = ['adaptCommands', 'verbatim'];
  * The servers and the console's page don't run in the command's process. The tables of help are adapted as a whole when
  * they are printed, and the files that `init` and `completion` write are verbatim throughout.
  */
-const exemptFiles = /^(embedded\/|console\/|cli\/((app-)?commands\.ts|init-file\.ts|completion\/))/;
+const exemptFiles = /^(embedded\/|console\/|cli\/((app-|setup-)?commands\.ts|init-file\.ts|completion\/))/;
 
 /**
  * Finds the string and template literals that contain a command line and have no mark.

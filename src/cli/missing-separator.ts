@@ -1,7 +1,7 @@
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { shellLine } from '../support/shell-word.ts';
-import { globalOptions } from './parse.ts';
+import { globalOptions, ParseError } from './parse.ts';
 import type { CommandSpec } from './spec.ts';
 
 /**
@@ -27,10 +27,15 @@ export function withMissingSeparator(
   });
 }
 
-function isCausedBy(word: string, { code, message }: DevclusterError): boolean {
-  if (code === 'USAGE') return word.startsWith('-') && message.includes(`'${word}`);
-  const isAboutCluster = code === 'NO_SUCH_CLUSTER' || (code === 'CONFIG_INVALID' && message.startsWith('--cluster'));
-  return isAboutCluster && /^(-c|--cluster)/.test(word);
+function isCausedBy(word: string, error: DevclusterError): boolean {
+  if (error instanceof ParseError) return word === error.option;
+  return /^(-c|--cluster)/.test(word) && (error.code === 'NO_SUCH_CLUSTER' || isInvalidClusterOption(error));
+}
+
+/** Whether the value of --cluster is the only thing wrong with the configuration. */
+function isInvalidClusterOption({ code, details }: DevclusterError): boolean {
+  if (code !== 'CONFIG_INVALID' || !Array.isArray(details)) return false;
+  return details.length === 1 && details[0].source === '--cluster';
 }
 
 /** The index of the first word of the user's own command, unless `--` comes before it. */

@@ -1,3 +1,5 @@
+/** Parses a command line with Commander, according to the table of commands. Nothing here prints or exits. */
+
 import { Command, CommanderError, Help, InvalidArgumentError, Option } from 'commander';
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
@@ -11,16 +13,28 @@ import {
   type OptionValue,
 } from './spec.ts';
 
-/** The user's request: a command with its values, or a text such as the help. */
-export type Request =
-  | {
-      kind: 'command';
-      command: CommandSpec;
-      arguments: Record<string, string | string[] | undefined>;
-      options: Record<string, OptionValue>;
-      globals: GlobalOptions;
-    }
-  | { kind: 'text'; text: string };
+/** A command to run, with the values of its arguments and options. */
+export interface CommandRequest {
+  kind: 'command';
+  command: CommandSpec;
+  arguments: Record<string, string | string[] | undefined>;
+  options: Record<string, OptionValue>;
+  globals: GlobalOptions;
+}
+
+/** What the user asked for: a command, or a text to print, such as the help. */
+export type Request = CommandRequest | { kind: 'text'; text: string };
+
+/** A command line that Commander rejected. */
+export class ParseError extends DevclusterError {
+  /** The option that is unknown or has a wrong value, such as `-l`. It is undefined for other errors. */
+  readonly option: string | undefined;
+
+  constructor(message: string, hint: string, option: string | undefined) {
+    super('usage', 'USAGE', message, { hint });
+    this.option = option;
+  }
+}
 
 /** Allowed before and after the command. */
 export const globalOptions: readonly OptionSpec[] = [
@@ -43,50 +57,16 @@ export const globalOptions: readonly OptionSpec[] = [
  */
 export function parseArguments(argv: readonly string[], commands: readonly CommandSpec[]): Request {
   let text = '';
-  let request: Request | undefined;
-  const configureOutput = {
-    writeOut: (chunk: string) => {
-      text += chunk;
-    },
-    // Errors are thrown and printed in one place.
-    writeErr: () => {},
-    outputError: () => {},
-  };
-  const prepare = (command: Command, options: readonly OptionSpec[] = []) => {
-    for (const option of options) command.addOption(makeOption(option));
-    for (const option of globalOptions) command.addOption(makeOption(option).helpGroup('Global options:'));
-    return command.exitOverride().configureOutput(configureOutput).helpOption('-h, --help', 'show help');
-  };
-
-  const program = prepare(new Command('devcluster'))
-    .description('A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS')
-    .commandsGroup(`${commandGroups.setup}:`)
-    .usage('[options] <command>')
-    .helpCommand('help [command]', 'show help for a command')
-    // A line of the help has room for what a command does, but not for its arguments.
-    .configureHelp({ subcommandTerm: (command) => command.name(), formatHelp: commandsFirst });
-  program.addOption(new Option('-V, --version', 'print the version'));
+  let request: CommandRequest | undefined;
+  const program = createProgram((chunk) => {
+    text += chunk;
+  });
   for (const spec of commands) {
     const command = program.command(spec.name).description(spec.summary).helpGroup(`${commandGroups[spec.group]}:`);
-    // The others are only listed; declaring their hundreds of options would slow down every start.
+    // Commands that the line doesn't name are only listed, since declaring hundreds of options would slow every start.
     if (!argv.includes(spec.name)) continue;
-    prepare(command, spec.options);
-    for (const argument of spec.arguments ?? []) addArgument(command, argument);
-    if (spec.details) command.addHelpText('after', `\n${spec.details}`);
-    if (spec.examples)
-      command.addHelpText('after', `\nExamples:\n${spec.examples.map((each) => `  ${each}`).join('\n')}`);
-    command.action(() => {
-      const values = command.optsWithGlobals<Record<string, OptionValue>>();
-      const positional = Object.fromEntries(
-        (spec.arguments ?? []).map((argument, i) => [argument.name, command.processedArgs[i]]),
-      );
-      request = {
-        kind: 'command',
-        command: spec,
-        arguments: positional,
-        options: values,
-        globals: toGlobals(program.opts(), command.opts()),
-      };
+    declareCommand(command, spec).action(() => {
+      request = readRequest(program, command, spec);
     });
   }
 
@@ -94,19 +74,59 @@ export function parseArguments(argv: readonly string[], commands: readonly Comma
     program.parse(argv, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    const words = wordsOf(argv);
-    const word = words[0] === 'help' ? words[1] : words[0];
-    const isKnown = word === undefined || commands.some(({ name }) => name === word);
+    // Commander also throws after it has written the help.
     const wantsHelp = text !== '' || error.code === 'commander.help';
-    if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommand(word, commands);
-    if (wantsHelp) return { kind: 'text', text: text || program.helpInformation() };
-    throw usageError(error, word, commands);
+    const name = findCommandName(argv);
+    const isKnown = name === undefined || commands.some((spec) => spec.name === name);
+    if (!isKnown && (wantsHelp || error.code === 'commander.unknownCommand')) throw unknownCommandError(name, commands);
+    if (!wantsHelp) throw toParseError(error, name, commands);
   }
   return request ?? { kind: 'text', text: text || program.helpInformation() };
 }
 
-/** The general help. Commander would list the common options before the commands. */
-function commandsFirst(program: Command, help: Help): string {
+/** Creates the root command. Subcommands inherit its handling of output, exits and --help. */
+function createProgram(writeOut: (chunk: string) => void): Command {
+  const program = addGlobalOptions(new Command('devcluster'))
+    .exitOverride()
+    // Errors are thrown, and printed by the caller.
+    .configureOutput({ writeOut, writeErr: () => {}, outputError: () => {} })
+    .helpOption('-h, --help', 'show help')
+    .description('A Mesos cluster of your own: ZooKeeper, Mesos, Marathon and Mesos-DNS')
+    .commandsGroup(`${commandGroups.setup}:`)
+    .usage('[options] <command>')
+    .helpCommand('help [command]', 'show help for a command')
+    // A line of the help has space for what a command does, but not for its arguments.
+    .configureHelp({ subcommandTerm: (command) => command.name(), formatHelp: formatHelpWithOptionsLast });
+  return program.addOption(new Option('-V, --version', 'print the version'));
+}
+
+function addGlobalOptions(command: Command): Command {
+  for (const option of globalOptions) command.addOption(makeOption(option).helpGroup('Global options:'));
+  return command;
+}
+
+function declareCommand(command: Command, spec: CommandSpec): Command {
+  for (const option of spec.options ?? []) command.addOption(makeOption(option));
+  addGlobalOptions(command).helpOption('-h, --help', 'show help');
+  for (const argument of spec.arguments ?? []) addArgument(command, argument);
+  if (spec.details) command.addHelpText('after', `\n${spec.details}`);
+  if (spec.examples)
+    command.addHelpText('after', `\nExamples:\n${spec.examples.map((each) => `  ${each}`).join('\n')}`);
+  return command;
+}
+
+function readRequest(program: Command, command: Command, spec: CommandSpec): CommandRequest {
+  return {
+    kind: 'command',
+    command: spec,
+    arguments: Object.fromEntries((spec.arguments ?? []).map(({ name }, i) => [name, command.processedArgs[i]])),
+    options: command.optsWithGlobals<Record<string, OptionValue>>(),
+    globals: toGlobals(program.opts(), command.opts()),
+  };
+}
+
+/** By default, Commander would list the global options before the commands. */
+function formatHelpWithOptionsLast(program: Command, help: Help): string {
   const parts = Help.prototype.formatHelp.call(help, program, help).trimEnd().split('\n\n');
   const isAboutOptions = (part: string) => /^[\w ]*options:\n/i.test(part);
   return `${[...parts.filter((part) => !isAboutOptions(part)), ...parts.filter(isAboutOptions)].join('\n\n')}\n`;
@@ -151,11 +171,12 @@ function number(pattern: RegExp, advice: string): (value: string) => number {
   };
 }
 
-/** The words that are neither options nor values of global options; the first one is the command. */
-function wordsOf(argv: readonly string[]): string[] {
-  return argv.filter(
+/** Returns the command that a line names, also after `help`. Options and the values of global options are skipped. */
+function findCommandName(argv: readonly string[]): string | undefined {
+  const [first, second] = argv.filter(
     (word, i) => !word.startsWith('-') && !['-c', '--cluster', '--config'].includes(argv[i - 1] ?? ''),
   );
+  return first === 'help' ? second : first;
 }
 
 /** Names of our commands in other tools, unless they are similar to ours. */
@@ -175,35 +196,39 @@ const foreignWords = (): Readonly<Record<string, string>> => ({
   info: 'status',
 });
 
-/** Commander would treat `devcluster pu --help` as a request for the general help, and `stat` as `start`. */
-function unknownCommand(word: string, commands: readonly CommandSpec[]): DevclusterError {
-  const guess = nearest(
-    word,
-    commands.map(({ name }) => name),
-  );
-  const foreign = foreignWords()[word];
-  return new DevclusterError('usage', 'USAGE', `unknown command '${word}'`, {
-    hint: foreign
-      ? adaptCommands`Here that is \`devcluster ${foreign}\`.`
-      : guess
-        ? `Did you mean ${guess}?`
-        : adaptCommands('See `devcluster --help`.'),
-  });
+/** Commander would treat `devcluster pu --help` as a request for the general help, and suggest `start` for `stat`. */
+function unknownCommandError(word: string, commands: readonly CommandSpec[]): DevclusterError {
+  return new DevclusterError('usage', 'USAGE', `unknown command '${word}'`, { hint: suggestCommand(word, commands) });
 }
 
-/** Keeps Commander's message, which is good; its guess of what was meant becomes the hint. */
-function usageError(
+function suggestCommand(word: string, commands: readonly CommandSpec[]): string {
+  const equivalent = foreignWords()[word];
+  if (equivalent) return adaptCommands`Here that is \`devcluster ${equivalent}\`.`;
+  const names = commands.map(({ name }) => name);
+  const guess = nearest(word, names);
+  return guess ? `Did you mean ${guess}?` : adaptCommands('See `devcluster --help`.');
+}
+
+/**
+ * Keeps Commander's message, and turns its suggestion into the hint. Commander names the suggestion, the option and the
+ * missing argument only in that message, so this is the one function that reads it.
+ */
+function toParseError(
   error: CommanderError,
   command: string | undefined,
   commands: readonly CommandSpec[],
-): DevclusterError {
+): ParseError {
   const [message = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
+  const optionPattern = error.code === 'commander.unknownOption' ? /'(.*)'/ : /^option '([^ ,']+)/;
+  const option = optionPattern.exec(message)?.[1];
   const guess = /Did you mean (.*)\?/.exec(rest.join(' '))?.[1];
+  if (guess) return new ParseError(message, `Did you mean ${guess}?`, option);
   const help = command ? adaptCommands`devcluster ${command} --help` : adaptCommands('devcluster --help');
   const missing = /missing required argument '(.*)'/.exec(message)?.[1];
   const spec = commands.find(({ name }) => name === command)?.arguments?.find(({ name }) => name === missing);
-  const wanted = spec && `It is ${spec.choices ? `one of ${spec.choices.join(', ')}` : spec.summary}. `;
-  return new DevclusterError('usage', 'USAGE', message, {
-    hint: guess ? `Did you mean ${guess}?` : `${wanted ?? ''}See \`${help}\`.`,
-  });
+  return new ParseError(message, `${spec ? describeArgument(spec) : ''}See \`${help}\`.`, option);
+}
+
+function describeArgument({ choices, summary }: ArgumentSpec): string {
+  return `It is ${choices ? `one of ${choices.join(', ')}` : summary}. `;
 }

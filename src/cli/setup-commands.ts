@@ -1,4 +1,3 @@
-import { adaptCommands } from '../support/command-lines.ts';
 import { settingOptions } from './setting-options.ts';
 import type { CommandSpec } from './spec.ts';
 
@@ -11,7 +10,7 @@ export const setupCommands = [
     options: [{ flags: '--images', summary: 'pull the images of the upstream programs too' }],
     details:
       'It keeps what is there, so it can be run again. --yes answers all questions but those for missing secrets.',
-    examples: [adaptCommands('devcluster onboard'), adaptCommands('devcluster onboard --yes --json')],
+    examples: ['devcluster onboard', 'devcluster onboard --yes --json'],
   },
   {
     name: 'init',
@@ -24,9 +23,9 @@ export const setupCommands = [
     details:
       "On a terminal it asks for whatever no option sets; --yes replaces an existing file.\nWith --from it asks nothing else, and writes the settings and patches that the definitions need.\nIt prints what it can't solve. If an existing file stays, it prints what to add.",
     examples: [
-      adaptCommands('devcluster init'),
-      adaptCommands('devcluster init --from marathon/'),
-      adaptCommands('devcluster init -c shop --nodes 3 --runtime process --no-samples'),
+      'devcluster init',
+      'devcluster init --from marathon/',
+      'devcluster init -c shop --nodes 3 --runtime process --no-samples',
     ],
   },
   {

@@ -61,6 +61,23 @@ describe('before there is a cluster', () => {
     await rm(file);
   });
 
+  it('commands that run at once in one process each repeat their own -c in hints', async () => {
+    const results = await Promise.all([call(place, '-c', 'one', 'apps'), call(place, '-c', 'two', 'apps')]);
+    expect(results[0].stderr).toContain('`devcluster -c one up`');
+    expect(results[1].stderr).toContain('`devcluster -c two up`');
+  });
+
+  it.each([
+    ['an unknown option', 'ls -la', '-la'],
+    ['an option without its value', 'bash -c', '-c'],
+    ['a cluster that does not exist', 'bash -c ls', '-c'],
+    ['an invalid cluster name', 'bash -c A_B', '-c'],
+  ])('suggests -- when the command of exec is read as %s', async (_, command, option) => {
+    const { stderr } = await place.run('exec', '/web', ...command.split(' '));
+    expect(stderr).toContain(`${option} was read as an option of devcluster`);
+    expect(stderr).toContain(`${bin} exec /web -- ${command}`);
+  });
+
   it('wrong usage has exit code 2 and a suggestion', async () => {
     const result = await place.run('upp', '--json');
     expect(result.code).toBe(2);

@@ -1,27 +1,27 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { commands } from '../../src/cli/commands.ts';
-import { formatError, reportOf } from '../../src/cli/errors.ts';
-import { explain } from '../../src/cli/explain.ts';
-import { loadCommand } from '../../src/cli/load-command.ts';
 import { parseArguments } from '../../src/cli/parse.ts';
-import type { CommandContext } from '../../src/cli/spec.ts';
-import { createOutput, jsonText } from '../../src/cli/terminal/output.ts';
-import { createPlainProgress } from '../../src/cli/terminal/progress.ts';
-import { createStyle } from '../../src/cli/terminal/style.ts';
+import { runCli } from '../../src/cli/run-cli.ts';
+import { joinTemplate, setCommandAdapter, type TemplateTag } from '../../src/support/command-lines.ts';
 import { byDeadline } from '../../src/support/deadline.ts';
-import { DevclusterError, exitCodes } from '../../src/support/errors.ts';
+import { DevclusterError, exitCodes, valueOr } from '../../src/support/errors.ts';
 import type { Result, Workplace } from './devcluster.ts';
 
 type Place = Pick<Workplace, 'folder' | 'environment'>;
 
-const style = createStyle(false);
+/** Calls that run at the same time each have their own adapter, so that each one's hints repeat its own -c. */
+const currentCall = new AsyncLocalStorage<{ adapter: TemplateTag }>();
+
+/** Outside a call, texts stay as they are written, as in the library. */
+const adaptForCurrentCall: TemplateTag = (literals, ...values) =>
+  (currentCall.getStore()?.adapter ?? joinTemplate)(literals, ...values);
 
 /**
  * Like `place.run`, but runs the command's code in this process, which takes a fraction of the time of starting it.
- * Hints name the program `devcluster`, without its path. Not for commands that use standard streams or signals
+ * Hints are those of a user who has `devcluster` on the PATH. Not for commands that use standard streams or signals
  * themselves (`exec`, `job`, `run`, `logs` of tasks, whatever goes on until Ctrl-C), nor for workplaces with their own
  * user or namespace. Afterwards, this process sends the cluster's credentials with each `httpCall`.
- * @throws for wrong arguments and --help; test those with `place.run`
  */
 export async function call(place: Place, ...args: string[]): Promise<Result> {
   // A test that has timed out goes on, and must not create a cluster after its workplace was closed.
@@ -49,35 +49,24 @@ const usesStreams = (name: string, args: readonly string[]) =>
   ['exec', 'job', 'run'].includes(name) || (name === 'logs' && args.some((word) => /^(\/|app:)/.test(word)));
 
 async function runCommand(place: Place, args: readonly string[], signal: AbortSignal): Promise<Result> {
-  const request = parseArguments(args, commands);
-  if (request.kind !== 'command') throw new Error(`devcluster ${args.join(' ')} is no command`);
-  if (usesStreams(request.command.name, args)) throw new Error(`Use place.run for devcluster ${args.join(' ')}`);
-  const { json, quiet, verbose } = request.globals;
-  const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
-  const context: CommandContext = {
-    commands,
-    arguments: request.arguments,
-    options: request.options,
-    globals: request.globals,
-    output: createOutput((text) => (result.stdout += text), { json, color: false }),
-    progress: createPlainProgress((text) => (result.stderr += text), { quiet, verbose, style }),
-    lastWords: new Set(),
-    signal,
-    env: place.environment,
-    cwd: place.folder,
-  };
-  const { name } = request.command;
-  const { run } = await loadCommand(name);
+  const request = valueOr(() => parseArguments(args, commands), undefined);
+  const name = request?.kind === 'command' ? request.command.name : '';
+  if (usesStreams(name, args)) throw new Error(`Use place.run for devcluster ${args.join(' ')}`);
   // Definitions are read relative to the process's working directory.
   const leave = ['deploy', 'diff'].includes(name) ? enter(place.folder) : undefined;
+  const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
+  const store = { adapter: joinTemplate };
+  setCommandAdapter(adaptForCurrentCall);
   try {
-    result.code = (await run(context)) ?? exitCodes.ok;
-  } catch (thrown) {
-    const error = await explain(thrown, context);
-    const { exitCode, document } = reportOf(error);
-    result.code = exitCode;
-    if (json) result.stdout += `${jsonText(document, 2)}\n`;
-    else result.stderr += formatError(error, style, exitCode === exitCodes.unexpected);
+    result.code = await currentCall.run(store, runCli, args, {
+      programName: 'devcluster',
+      cwd: place.folder,
+      env: place.environment,
+      stdout: { write: (text) => (result.stdout += text) },
+      stderr: { write: (text) => (result.stderr += text) },
+      setCommandAdapter: (adapter) => (store.adapter = adapter),
+      handleInterrupts: () => signal,
+    });
   } finally {
     leave?.();
   }

@@ -1,5 +1,7 @@
+import type { Variables } from '../../operations/context.ts';
 import type { Progress, Step } from '../../support/progress.ts';
 import type { Style } from '../spec.ts';
+import type { OutputStream } from './style.ts';
 
 export interface CliProgress extends Progress {
   /** Ends the steps that are still shown as running; resolves when nothing more will be drawn. */
@@ -20,9 +22,9 @@ export function canBeDrawnOn({
   stdout,
   stderr,
   env,
-}: Record<'stdout' | 'stderr', NodeJS.WriteStream> & { env: NodeJS.ProcessEnv }): boolean {
+}: Record<'stdout' | 'stderr', OutputStream> & { env: Variables }): boolean {
   // A terminal without a width can't be drawn on.
-  return stdout.isTTY === true && stderr.isTTY === true && stderr.columns > 0 && env.TERM !== 'dumb';
+  return stdout.isTTY === true && stderr.isTTY === true && (stderr.columns ?? 0) > 0 && env.TERM !== 'dumb';
 }
 
 /** Prints a plain line for everything that was done, for pipes and logs. In quiet mode, it only prints warnings. */

@@ -3,32 +3,38 @@ import { DevclusterError, exitCodes } from '../../support/errors.ts';
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** One SIGTERM can arrive twice: `timeout` sends it to its command and to the process group, and npm forwards it. */
-const duplicateMs = 1_000;
+const duplicateWindowMs = 1_000;
+
+/** How a command reacts to the first signal. */
+export interface InterruptHandlers {
+  /** Whether the command gets time to undo or finish what it began. Otherwise the process exits at once. */
+  cleansUp: boolean;
+  /** Is called when a command starts to clean up. */
+  onCleanUp: () => void;
+  /** Is called just before the process exits, for a command that doesn't clean up. */
+  onExit: () => void;
+}
 
 /**
- * Installs the program's only signal handlers. The first signal aborts: with `cleansUp`, the command then undoes or
- * finishes what it began; otherwise, the process ends at once. A second signal ends it at once.
+ * Installs the program's only signal handlers. A second signal always ends the process at once.
+ * @returns an `AbortSignal` that the first signal aborts
  */
-export function ownSignals(options: {
-  cleansUp: boolean;
-  onFirst: (signal: string) => void;
-  onLeave: () => void;
-}): AbortSignal {
+export function ownSignals({ cleansUp, onCleanUp, onExit }: InterruptHandlers): AbortSignal {
   const controller = new AbortController();
   let terminatedAt = Number.NEGATIVE_INFINITY;
   for (const name of signals)
     process.on(name, () => {
       if (name === 'SIGTERM') {
-        if (performance.now() - terminatedAt < duplicateMs) return;
+        if (performance.now() - terminatedAt < duplicateWindowMs) return;
         terminatedAt = performance.now();
       }
       if (controller.signal.aborted) process.exit(exitCodes.interrupted);
       controller.abort(
         new DevclusterError('interrupted', 'INTERRUPTED', `Interrupted by ${name}`, { details: { signal: name } }),
       );
-      if (options.cleansUp) options.onFirst(name);
+      if (cleansUp) onCleanUp();
       else {
-        options.onLeave();
+        onExit();
         process.exit(exitCodes.interrupted);
       }
     });

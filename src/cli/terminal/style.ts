@@ -2,6 +2,13 @@ import { styleText } from 'node:util';
 import { terminalText } from '../../support/terminal-text.ts';
 import type { Style } from '../spec.ts';
 
+/** The part of stdout or stderr that printing needs. */
+export interface OutputStream {
+  write(text: string): unknown;
+  isTTY?: boolean;
+  columns?: number;
+}
+
 /** @param on if false, every function returns the text unchanged */
 export function createStyle(on: boolean): Style {
   const paint = (format: Parameters<typeof styleText>[0]) => (text: string) => (on ? styleText(format, text) : text);

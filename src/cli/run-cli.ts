@@ -1,0 +1,166 @@
+/**
+ * Runs one command line: parses it, runs the command, and reports any error. The program (main.ts) and the tests both
+ * enter here, each with its own `CliIo`.
+ */
+
+import type { Variables } from '../operations/context.ts';
+import type { TemplateTag } from '../support/command-lines.ts';
+import { DevclusterError, exitCodes } from '../support/errors.ts';
+import { commandLinesWith } from './command-name.ts';
+import { commands } from './commands.ts';
+import { formatError, reportOf } from './errors.ts';
+import { loadCommand } from './load-command.ts';
+import { type CommandRequest, parseArguments } from './parse.ts';
+import type { CommandContext, CommandSpec } from './spec.ts';
+import { createOutput, jsonText } from './terminal/output.ts';
+import { type CliProgress, canBeDrawnOn, createPlainProgress } from './terminal/progress.ts';
+import type { InterruptHandlers } from './terminal/signals.ts';
+import { createStyle, type OutputStream, textFor, wantsColor } from './terminal/style.ts';
+
+/** What `runCli` needs from the process that it runs in. */
+export interface CliIo {
+  /** What the user types to start the program, such as `npx devcluster`. Command lines in hints begin with it. */
+  programName: string;
+  cwd: string;
+  env: Variables;
+  stdout: OutputStream;
+  stderr: OutputStream;
+  /** Makes `adaptCommands` use this adapter for the rest of the call. */
+  setCommandAdapter(adapter: TemplateTag): void;
+  /** Returns the signal that aborts when the user interrupts the command. */
+  handleInterrupts(handlers: InterruptHandlers): AbortSignal;
+  /** Is called with true while a command runs that prints until it is interrupted. */
+  setFollowing?(isFollowing: boolean): void;
+}
+
+/** One call of `runCli`. The optional members are set as the call proceeds, since an error can occur at any step. */
+interface CliCall {
+  argv: readonly string[];
+  io: CliIo;
+  request?: CommandRequest;
+  progress?: CliProgress;
+  context?: CommandContext;
+}
+
+/**
+ * @param argv the arguments, without the Node.js binary and the script
+ * @returns the exit code; errors are printed instead of thrown
+ */
+export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
+  const call: CliCall = { argv, io };
+  try {
+    io.setCommandAdapter(createCommandAdapter(io));
+    const request = parseArguments(argv, commands);
+    if (request.kind === 'text') return printHelp(io, request.text);
+    call.request = request;
+    io.setCommandAdapter(createCommandAdapter(io, request));
+    call.progress = await createProgress(call, request);
+    call.context = createContext(io, request, call.progress);
+    const exitCode = await runCommand(io, request, call.context);
+    await call.progress.close();
+    return exitCode;
+  } catch (thrown) {
+    await call.progress?.close();
+    return printError(call, await explainError(call, thrown));
+  }
+}
+
+/**
+ * Creates the adapter for command lines in hints. With a request, the lines repeat its -c and --target, because a copied
+ * line would otherwise act on another cluster.
+ */
+function createCommandAdapter({ programName }: CliIo, request?: CommandRequest): TemplateTag {
+  const names = commands.map(({ name }) => name);
+  return commandLinesWith(programName, names, request?.globals.cluster, request && findTargetToRepeat(request));
+}
+
+/** Returns the value of --target and the commands that accept it. A URL with a password is never repeated. */
+function findTargetToRepeat({ options: { target } }: CommandRequest) {
+  if (typeof target !== 'string' || target.includes('@')) return undefined;
+  const acceptsTarget = ({ options }: CommandSpec) => options?.some(({ flags }) => flags.startsWith('--target '));
+  return { name: target, commands: commands.filter(acceptsTarget).map(({ name }) => name) };
+}
+
+function printHelp(io: CliIo, help: string): number {
+  // The help comes from tables that were loaded before the program's name was known, so it is adapted as a whole.
+  io.stdout.write(createCommandAdapter(io)([help]));
+  return exitCodes.ok;
+}
+
+async function createProgress(call: CliCall, { globals, options }: CommandRequest): Promise<CliProgress> {
+  const { quiet, verbose } = globals;
+  const color = hasColorOnStderr(call);
+  const write = createWriter(call.io.stderr, color);
+  const progressOptions = { quiet, verbose, style: createStyle(color) };
+  // Steps are redrawn until they end. A command with --watch never ends, so it prints plain lines.
+  if (quiet || options.watch === true || !canBeDrawnOn(call.io)) return createPlainProgress(write, progressOptions);
+  const { createTerminalProgress } = await import('./terminal/progress-in-place.ts');
+  return createTerminalProgress(write, progressOptions);
+}
+
+function createContext(io: CliIo, request: CommandRequest, progress: CliProgress): CommandContext {
+  const { command, options, globals } = request;
+  const { env, cwd } = io;
+  const lastWords = new Set<string>();
+  const signal = io.handleInterrupts({
+    cleansUp: command.cleansUp === true,
+    onCleanUp: () => progress.warn('interrupted, cleaning up; press Ctrl-C again to quit at once'),
+    onExit: () => {
+      // These bypass `progress`, which holds lines back while it draws steps.
+      for (const message of lastWords) createWriter(io.stderr, false)(`\n${message}\n`);
+    },
+  });
+  const color = wantsColor(io.stdout, env, globals.color);
+  const output = createOutput(createWriter(io.stdout, color), { json: globals.json, color });
+  return { commands, arguments: request.arguments, options, globals, output, progress, lastWords, signal, env, cwd };
+}
+
+async function runCommand(io: CliIo, { command, options }: CommandRequest, context: CommandContext): Promise<number> {
+  const module = await loadCommand(command.name);
+  io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
+  try {
+    return (await module.run(context)) ?? exitCodes.ok;
+  } finally {
+    io.setFollowing?.(false);
+  }
+}
+
+/** Replaces an error by one that names its root cause, such as a missing `--`, a stopped cluster or a full disk. */
+async function explainError({ argv, io, request, context }: CliCall, thrown: unknown): Promise<unknown> {
+  const { withMissingSeparator } = await import('./missing-separator.ts');
+  // If `--` is missing, the word after -c wasn't meant as a cluster, so that hint must not repeat it.
+  io.setCommandAdapter(createCommandAdapter(io));
+  const separatorError = withMissingSeparator(thrown, argv, commands);
+  io.setCommandAdapter(createCommandAdapter(io, request));
+  if (separatorError) return separatorError;
+  if (!context) return thrown;
+  const { explain } = await import('./explain.ts');
+  return explain(thrown, context);
+}
+
+/** Prints an error as JSON on stdout or as text on stderr, and returns its exit code. */
+function printError(call: CliCall, error: unknown): number {
+  const { argv, io, request } = call;
+  const { exitCode, document } = reportOf(error);
+  const { json, verbose } = request?.globals ?? { json: hasFlag(argv, '--json'), verbose: false };
+  if (json) io.stdout.write(`${jsonText(document, 2)}\n`);
+  if (!json || verbose) {
+    const color = hasColorOnStderr(call);
+    const isUnexpected = !(error instanceof DevclusterError) && exitCode === exitCodes.unexpected;
+    createWriter(io.stderr, color)(formatError(error, createStyle(color), verbose || isUnexpected));
+  }
+  return exitCode;
+}
+
+function hasColorOnStderr({ argv, io }: CliCall): boolean {
+  return wantsColor(io.stderr, io.env, !hasFlag(argv, '--no-color'));
+}
+
+/** Looks for a flag without the parser, which may have rejected the line. Words after `--` belong to another program. */
+function hasFlag(argv: readonly string[], flag: string): boolean {
+  return argv.find((word) => word === flag || word === '--') === flag;
+}
+
+function createWriter(stream: OutputStream, color: boolean): (text: string) => void {
+  return (text) => void stream.write(textFor(stream, text, color));
+}
