@@ -7,17 +7,17 @@ import type { Leadership, LeaderView } from './http/proxy.ts';
 
 export interface ElectionOptions {
   client: ZooKeeperClient;
-  /** The path of the latch. */
+  /** The znode below which the candidates queue, in the format of Curator's LeaderLatch. */
   path: string;
   /** `host:port` of this instance. */
   id: string;
   acl: readonly Acl[];
   clock: Clock;
   log: Logger;
-  /** false: this instance leads without being elected. */
+  /** The option `--ha`. If it is false, this instance leads without an election. */
   ha: boolean;
   onElected: () => void;
-  /** After `onElected`; it is never called again then. */
+  /** Called when this instance loses the leadership that `onElected` announced. */
   onDefeated: () => void;
 }
 
@@ -25,7 +25,7 @@ export interface ElectionOptions {
 export interface Election extends Leadership {
   /** `host:port` of the leader, according to ZooKeeper. */
   readonly leader: string | undefined;
-  /** Call it when this instance is elected and has loaded its state. */
+  /** Sets whether this instance serves requests as the leader: it is elected and has loaded its state. */
   setServing(serving: boolean): void;
   onChange(listener: () => void): void;
   close(): Promise<void>;
@@ -58,8 +58,8 @@ export function joinElection(options: ElectionOptions): Election {
     view(): LeaderView {
       if (serving) return { kind: 'self' };
       const hostPort = leader();
-      // An election node with this instance's own id, while it isn't elected, is left from its previous run and about
-      // to go.
+      // If the leading znode has this instance's id although it isn't elected, that znode is left from its previous run
+      // and will expire soon.
       return hostPort === undefined || hostPort === id ? { kind: 'pending' } : { kind: 'other', hostPort };
     },
     changed: (timeoutMs) =>

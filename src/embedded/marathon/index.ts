@@ -30,13 +30,19 @@ import { createMetrics, type Metrics } from './metrics.ts';
 import { type MarathonOptions, parseOptions } from './options.ts';
 import { type Scheduler, startScheduler } from './scheduler.ts';
 
-/** Exit codes of the original. */
+/**
+ * The entry point of the embedded Marathon, which has the flags, variables, ports and election znodes of Marathon 1.11.
+ * Every Marathon of a cluster serves the REST API (`http/`) and joins an election in ZooKeeper. The leader alone runs
+ * the scheduler (scheduler.ts); the others proxy their requests to it.
+ */
+
+/** The exit codes of upstream Marathon. */
 const exitCodes = { leadershipLost: 103, leadershipEnded: 105, loadingFailed: 107, cannotBind: 111, badFlag: 112 };
 
-/** The pause between the answer to DELETE /v2/leader and the exit, so that the answer is sent. */
+/** How long DELETE /v2/leader delays the exit, so that its response is sent first. */
 const abdicationMs = 500;
 
-/** One instance of Marathon, leading or not. */
+/** The state of one Marathon server, whether it leads or not. */
 interface Server {
   readonly context: ServiceContext;
   readonly options: MarathonOptions;
@@ -49,31 +55,43 @@ interface Server {
   port: number;
   /** Undefined until the API's port is open. */
   election: Election | undefined;
-  /** Forwards a request to the leader, or lets it through. */
+  /** Forwards a request to the leader, or lets it through to the routes if this Marathon leads. */
   proxy: ApiServerOptions['proxy'];
-  /** Only while it leads. */
+  /** Set only while this Marathon leads. */
   scheduler: Scheduler | undefined;
-  /** How long to wait at the end for accepted changes that aren't stored yet. */
+  /** How long the shutdown waits for accepted changes that aren't stored yet. */
   lastWritesMs: number;
 }
 
-/**
- * The embedded Marathon, with the flags, variables, ports and ZooKeeper nodes of Marathon 1.11. Several instances elect
- * a leader, which alone schedules; the others forward requests to it.
- */
+/** Starts one Marathon. The service is ready once it has subscribed to Mesos as the leader, or knows another leader. */
 export const start: StartService = async (context) => {
-  const { clock, network } = context;
+  const server = createServer(context);
+  await listen(server);
+  const election = runForLeader(server);
+  server.proxy = createLeaderProxy({
+    self: addressOf(server),
+    leadership: election,
+    network: context.network,
+    addressForClient: readPublished(context.env),
+    readTimeoutMs: server.options.leaderProxyReadMs,
+    clock: context.clock,
+  });
+  return server.lifecycle.service;
+};
+
+/** @throws StartError if an option is invalid */
+function createServer(context: ServiceContext): Server {
   const options = readOptions(context);
   const scope = createScope();
-  const loggers = createLoggers(context.log, clock);
+  const loggers = createLoggers(context.log, context.clock);
   scope.defer(() => loggers.close());
   const { log } = loggers;
-  const server: Server = {
+  return {
     context: { ...context, log },
     options,
     scope,
     loggers,
-    events: createEventBus(context.appClock ?? clock),
+    events: createEventBus(context.appClock ?? context.clock),
     metrics: createMetrics(options.metricsPrefix),
     lifecycle: createLifecycle(scope, log),
     port: options.httpPort,
@@ -82,47 +100,45 @@ export const start: StartService = async (context) => {
     scheduler: undefined,
     lastWritesMs: 1000,
   };
-  await listen(server);
+}
+
+/** Connects to ZooKeeper and joins the election. As upstream, a Marathon that loses the leadership exits. */
+function runForLeader(server: Server): Election {
+  const { context, options, scope, lifecycle } = server;
   const client = connect(server, options.zk);
   scope.defer(() => client.close());
   const acl = options.zk.auth.length > 0 ? creatorAcl : openAcl;
-  const id = addressOf(server);
   const election = joinElection({
     client,
     path: `${options.zk.path}/leader-curator`,
-    id,
+    id: addressOf(server),
     acl,
-    clock,
-    log,
+    clock: context.clock,
+    log: context.log,
     ha: options.ha,
     onElected: () => void lead(server, client, acl),
     onDefeated() {
-      // There is another leader, or ZooKeeper can't be reached: this instance must not write.
+      // Another Marathon leads, or ZooKeeper can't be reached. Either way, pending writes must be dropped.
       server.lastWritesMs = 0;
-      server.lifecycle.fail('leadership lost', exitCodes.leadershipLost);
+      lifecycle.fail('leadership lost', exitCodes.leadershipLost);
     },
   });
   server.election = election;
   scope.defer(() => election.close());
   election.onChange(() => {
-    if (election.view().kind === 'other') server.lifecycle.markReady();
+    if (election.view().kind === 'other') lifecycle.markReady();
   });
-  server.proxy = createLeaderProxy({
-    self: id,
-    leadership: election,
-    network,
-    addressForClient: readPublished(context.env),
-    readTimeoutMs: options.leaderProxyReadMs,
-    clock,
-  });
-  return server.lifecycle.service;
-};
+  return election;
+}
 
 function addressOf({ options, port }: Server): string {
   return `${options.hostname}:${port}`;
 }
 
-/** Opens the API's ports. @throws StartError */
+/**
+ * Opens the API's HTTP port, and its HTTPS port if a keystore is configured.
+ * @throws StartError
+ */
 async function listen(server: Server): Promise<void> {
   const { context, options, scope } = server;
   const { clock, env, log, network } = context;
@@ -188,7 +204,7 @@ function apiRoutes(server: Server): Route[] {
   ];
 }
 
-/** Starts scheduling after this instance was elected. */
+/** Starts the scheduler after this Marathon was elected. If loading the state fails or times out, the service exits. */
 async function lead(server: Server, client: ZooKeeperClient, acl: readonly Acl[]): Promise<void> {
   const { context, options, scope, lifecycle, events, metrics } = server;
   const { clock, appClock = clock, log, network, random } = context;
@@ -240,7 +256,7 @@ function readOptions({ argv, env }: ServiceContext): MarathonOptions {
   }
 }
 
-/** Finds the masters by `--master`. If they use the same ZooKeeper as this Marathon, its session is shared. */
+/** Finds the Mesos masters that `--master` names. If they use Marathon's own ZooKeeper, the session is shared. */
 function mastersOf(server: Server, client: ZooKeeperClient): Masters {
   const { options, context } = server;
   if (!options.master.startsWith('zk://')) return fixedMasters(options.master);

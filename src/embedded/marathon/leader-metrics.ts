@@ -22,7 +22,7 @@ export function countUpdate(metrics: Metrics, { state }: TaskStatus): void {
   metrics.count(`mesos.task-updates.${state.toLowerCase().replaceAll('_', '-')}.counter`);
 }
 
-/** Adds gauges of the leader's state, which are read when metrics are requested. */
+/** Registers the gauges and counters of the leader's state. Their values are read when metrics are requested. */
 export function describeLeader(metrics: Metrics, marathon: Marathon, clock: Clock, events: EventBus): void {
   const { counters } = marathon;
   const since = clock.monotonic();

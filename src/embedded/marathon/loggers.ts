@@ -24,9 +24,12 @@ export interface LoggerChange {
 export interface Loggers {
   /** Marathon's own logger, named `mesosphere.marathon` here. */
   readonly log: Logger;
-  /** By name: `INFO`, or `INFO (inherited)` when the level comes from a parent logger. */
+  /** Returns the level of each logger: `INFO`, or `INFO (inherited)` if the level comes from a parent logger. */
   levels(): Record<string, string>;
-  /** @param seconds after which the level is reset; undefined: never */
+  /**
+   * Sets a logger's level. If `seconds` is given, the previous level returns after that time.
+   * @param name a logger's name, or the prefix of several
+   */
   change(name: string, level: LoggerLevel, seconds: number | undefined): void;
   close(): void;
 }
@@ -37,7 +40,10 @@ const rank: Record<LoggerLevel, number> = { trace: 0, debug: 1, info: 2, warn: 3
 
 const isBelow = (name: string, parent: string) => parent === root || name === parent || name.startsWith(`${parent}.`);
 
-/** @param sink takes the messages; where no level was set, it decides alone what to show */
+/**
+ * Wraps a logger so that `POST /logging` can change its levels.
+ * @param sink receives the messages, and filters them by its own level unless a level was set here
+ */
 export function createLoggers(sink: Logger, clock: Clock): Loggers {
   const names = new Set([root, own]);
   /** Levels that were set explicitly. */

@@ -4,22 +4,26 @@ import { stored, wake } from './core/inputs.ts';
 import type { Marathon } from './core/state.ts';
 import { settle } from './core/turn.ts';
 
-/** Applies inputs to the state one after the other, each with all its consequences; owns the core's timer. */
+/**
+ * Drives the scheduler's core. An input is a function that changes the state. After each input, the loop processes the
+ * pending work, runs the actions that waited for ZooKeeper once it has stored the changes, and sets the timer for the
+ * core's next deadline.
+ */
 export interface Loop {
   act<T>(input: (marathon: Marathon) => T): T;
-  /** Handles the consequences of changes made outside of an input, as by long work. */
+  /** Processes the pending work after the state was changed directly, as by a change that took several turns. */
   settle(): void;
-  /** Applies an input for which nobody waits: an error is logged, and everything else goes on. */
+  /** Applies an input that has no caller to throw to: an error is logged, and the scheduler continues. */
   react(input: (marathon: Marathon) => void): void;
   close(): void;
 }
 
-/** @param flushed resolves when all changes so far are stored */
+/** @param flushed returns a promise that resolves when all changes so far are stored */
 export function createLoop(marathon: Marathon, clock: Clock, flushed: () => Promise<void>): Loop {
   let closed = false;
   let cancelTimer: Cancel = () => {};
   let armedFor: number | undefined;
-  /** Set when there is more to do than one turn should take. */
+  /** Set while pending work is deferred to the next turn of the event loop. */
   let nextTurn: NodeJS.Immediate | undefined;
   /** The number of `afterStore` entries whose changes are being stored. */
   let awaited = 0;

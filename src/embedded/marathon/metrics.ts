@@ -1,9 +1,9 @@
 /** Marathon's metrics, by their names without the prefix. */
 export interface Metrics {
   count(name: string, by?: number): void;
-  /** The value is read when metrics are requested. */
+  /** Registers a gauge, whose value is read when metrics are requested. */
   gauge(name: string, value: () => number): void;
-  /** A counter that is kept elsewhere. */
+  /** Registers a counter whose value is kept by the caller, and read when metrics are requested. */
   total(name: string, value: () => number): void;
   /** GET /metrics */
   json(): Record<string, unknown>;

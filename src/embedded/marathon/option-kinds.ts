@@ -6,7 +6,7 @@ export interface Option<T> {
   readonly names: readonly string[];
   /** Names that take no value. */
   readonly switches?: readonly string[];
-  /** Its name in /v2/info, if that is another. */
+  /** The option's name in /v2/info, if that differs from its first name on the command line. */
   readonly shownAs?: string;
   /** @throws FlagError */
   read(given: FlagValues): T;
@@ -15,7 +15,7 @@ export interface Option<T> {
 /** The values of the options in a table. */
 export type OptionValues<Table> = { [Key in keyof Table]: Table[Key] extends Option<infer T> ? T : never };
 
-/** Any text; undefined if absent or empty. */
+/** Defines a text option. Its value is undefined if it is absent or empty. */
 export function text(...names: string[]): Option<string | undefined> {
   const read = (given: FlagValues) => {
     for (const name of names) if (typeof given[name] === 'string' && given[name] !== '') return given[name];
@@ -36,7 +36,7 @@ export function textOr(name: string, fallback: string): Option<string> {
   return converted(text(name), (value) => value ?? fallback);
 }
 
-/** A whole number. */
+/** Defines an integer option. */
 export function whole(...names: string[]): Option<number | undefined> {
   return converted(text(...names), (value) => {
     if (value === undefined) return undefined;
@@ -50,13 +50,13 @@ export function wholeOr(name: string | readonly string[], fallback: number): Opt
   return converted(whole(...[name].flat()), (value) => value ?? fallback);
 }
 
-/** On unless `--disable_<name>` is given. */
+/** Defines a switch that is on unless `--disable_<name>` is given. */
 export function enabled(name: string): Option<boolean> {
   const off = `disable_${name}`;
   return { names: [name], switches: [name, off], read: (given) => given[off] !== true && given[name] !== false };
 }
 
-/** Comma-separated names. */
+/** Defines an option whose value is a comma-separated list. */
 export function list(name: string): Option<string[]> {
   return converted(text(name), (value = '') =>
     value
@@ -66,7 +66,7 @@ export function list(name: string): Option<string[]> {
   );
 }
 
-/** One of these words; the first one is the default. */
+/** Defines an option whose value is one of `words`. The first word is the default. */
 export function oneOf<const T extends string>(
   name: string | readonly string[],
   ...words: readonly [T, ...T[]]

@@ -90,7 +90,7 @@ const httpConfig = {
   httpsPort,
 };
 
-/** Options that no answer shows. */
+/** The options that GET /v2/info doesn't list. */
 const hidden = {
   httpAddress: textOr('http_address', '0.0.0.0'),
   https: {
@@ -116,7 +116,7 @@ const hidden = {
   prometheus: enabled('metrics_prometheus'),
 };
 
-/** Accepted for the sake of existing start scripts, but without effect. */
+/** These options are accepted so that existing start scripts work, but have no effect. */
 const ignored = {
   values: `http_realm mesos_authentication_secret_file leader_proxy_max_open_connections internal_store_backend
     logging_level plugin_dir plugin_conf backup_location deprecated_features
@@ -137,7 +137,8 @@ const known: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
 ]);
 
 /**
- * Parses `--name value`, `--name=value`, switches and MARATHON_* variables; an option in both places is refused.
+ * Parses `--name value`, `--name=value`, switches and MARATHON_* variables. An option that is given both as an argument
+ * and as a variable is an error.
  * @throws FlagError
  */
 export function parseOptions(argv: readonly string[], env: Readonly<Record<string, string>>): MarathonOptions {
@@ -192,7 +193,7 @@ function zkUrl(text: string): ZkUrl {
   }
 }
 
-/** HTTPS needs a keystore. */
+/** Returns undefined, which turns HTTPS off, unless a keystore is given. */
 function httpsOf(given: FlagValues) {
   const keystore = text('ssl_keystore_path').read(given);
   if (keystore === undefined) return undefined;

@@ -5,7 +5,7 @@ import { httpStream, limitBody } from '../../support/http-client.ts';
 import type { Network } from '../../support/network.ts';
 import { isOutOfFiles } from '../../support/open-files.ts';
 
-/** A task's answer: its status with the start of the body, or why there is none. */
+/** The result of a health or readiness probe: the task's status and the start of the body, or why it didn't respond. */
 export type ProbeAnswer =
   | { answered: true; status: number; contentType: string; body: string }
   /** `unsent`: Marathon itself couldn't open a socket, which says nothing about the task. */
@@ -48,7 +48,7 @@ export function createProber(network: Network): Prober {
         body: text,
       };
     } catch (error) {
-      // Only an informational response came, which counts as an answer too.
+      // An informational (1xx) response counts as a response, even if no final one follows.
       if (information !== undefined) return { answered: true, status: information, contentType: '', body: '' };
       return noAnswer(error, timeoutMs);
     }

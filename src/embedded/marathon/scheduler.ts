@@ -8,7 +8,7 @@ import type { Clock } from '../../support/clock.ts';
 import type { Logger } from '../../support/logger.ts';
 import type { Network } from '../../support/network.ts';
 import { forkRandom } from '../../support/random.ts';
-import { createScope } from '../../support/scope.ts';
+import { createScope, type Scope } from '../../support/scope.ts';
 import { inTurns } from '../../support/turns.ts';
 import { createRecorder, type Recorder } from './activity/recorder.ts';
 import { type Change, makeChange } from './core/changes.ts';
@@ -23,23 +23,30 @@ import { createLoop, type Loop } from './loop.ts';
 import type { Metrics } from './metrics.ts';
 import type { DeploymentPlan } from './model/deployment-plan.ts';
 import type { MarathonOptions } from './options.ts';
-import { createProber } from './probe.ts';
-import { openStore } from './store/open.ts';
+import { createProber, type Prober } from './probe.ts';
+import { type OpenStore, openStore } from './store/open.ts';
 import type { StateStore } from './store/store.ts';
+
+/**
+ * Connects Marathon's core to the outside world. The core (`core/`) is a set of synchronous functions that change one
+ * state record. This file feeds it with inputs (events from Mesos, results of probes, changes from the REST API), and
+ * carries out its effects (calls to Mesos, writes to ZooKeeper, events, probes). Only the leader runs a scheduler.
+ */
 
 export interface SchedulerOptions {
   options: MarathonOptions;
   client: ZooKeeperClient;
   acl: readonly Acl[];
+  /** Starts looking for the leading Mesos master. */
   masters: () => Masters;
-  /** Unique among all leaders, present and past. */
+  /** An id that no other leader, present or past, has used. */
   leaderId: string;
   events: EventBus;
   metrics: Metrics;
   network: Network;
-  /** The clock of apps. */
+  /** The clock for the apps' timers, such as health checks and launch delays. Tests may advance it. */
   clock: Clock;
-  /** The clock for timeouts of the connection to the master. */
+  /** The real clock, for timeouts of connections. */
   connectionClock: Clock;
   random: () => number;
   log: Logger;
@@ -50,100 +57,70 @@ export interface SchedulerOptions {
 }
 
 /**
- * A running leader: the core with its timer, its store, and its connections to the master and to tasks. Every input
- * goes through here, so that its consequences are handled once, at its end.
+ * A running scheduler. Callers may read `marathon`, but must change it only through the methods here, which also
+ * process the follow-up work.
  */
 export interface Scheduler {
   readonly marathon: Marathon;
   readonly store: StateStore;
   readonly driver: Driver;
   readonly activity: Recorder;
-  /** Waits for the writes so far, but not for long if ZooKeeper can't store them. */
+  /** Waits until all writes so far are stored, but at most a second. */
   settleWrites(): Promise<void>;
-  /** Applies `input` to the state, and handles the consequences. */
+  /** Runs a function that changes the state, and then processes the follow-up work. */
   readonly act: Loop['act'];
-  /** Changes the tree, one change after the other. Resolves when the change is stored and its deployment has begun. */
+  /** Changes the tree of groups and apps. Resolves when the change is stored and its deployment has begun. */
   change(change: Change): Promise<Result<DeploymentPlan>>;
   /** Stops scheduling, then waits up to `lastWritesMs` for accepted changes to be stored. */
   close(lastWritesMs: number): Promise<void>;
 }
 
-/** Exit codes of the original. */
-const exitCodes = { storageLost: 101, error: 106, removed: 110 };
+/** The exit codes of upstream Marathon. */
+const exitCodes = { storageLost: 101, frameworkError: 106, frameworkRemoved: 110 };
 
-/** Loads the state, takes over running tasks and starts scheduling. @throws when the state can't be read */
+/** How long `Scheduler.settleWrites` waits for ZooKeeper. */
+const writeWaitMs = 1000;
+
+/** The parts of a scheduler that handle inputs from Mesos and effects of the core. */
+interface SchedulerParts {
+  readonly input: SchedulerOptions;
+  readonly store: StateStore;
+  readonly activity: Recorder;
+  readonly prober: Prober;
+  /** Passes an input to the core. */
+  readonly dispatch: Loop['react'];
+}
+
+/**
+ * Loads the stored state, takes over the previous leader's tasks and deployments, and subscribes to Mesos.
+ * @throws if the state can't be read
+ */
 export async function startScheduler(input: SchedulerOptions): Promise<Scheduler> {
-  const { options, clock, log, metrics, network, onFatal } = input;
+  const { options, clock, connectionClock, log, network } = input;
   const scope = createScope();
-  // Started early, since finding the leading master takes time.
+  // Finding the leading master takes time, so the search runs while the state is loaded.
   const masters = input.masters();
   scope.defer(() => masters.close());
-  const onLost = (reason: string) => onFatal(exitCodes.storageLost, reason);
-  const opened = await openStore({ ...input, now: clock.now, onLost }).catch(async (error: unknown) => {
-    await scope.close();
-    throw error;
-  });
-  scope.defer(opened.close);
+  const opened = await openStoreInScope(input, scope);
   const { store } = opened;
   const prober = createProber(network);
   scope.defer(() => prober.close());
 
+  // The recorder, the driver and the core refer to each other, so each reaches the later ones through callbacks.
   const activity = createRecorder({
     ...opened.activity,
     marathon: () => marathon,
     address: `${options.hostname}:${options.httpPort}`,
     master: () => driver.master,
-    clock: input.connectionClock,
+    clock: connectionClock,
     network,
     log,
   });
   scope.defer(activity.close);
-
-  const hear = (event: SchedulerEvent) => {
-    if (event.type === 'ERROR') return giveUp(event.error.message);
-    if (event.type === 'OFFERS') metrics.count('mesos.offers.incoming.counter', event.offers.offers.length);
-    if (event.type === 'UPDATE') countUpdate(metrics, event.update.status);
-    activity.onMesosEvent(event);
-    loop.react((current) => takeEvent(current, event));
-    if (event.type === 'SUBSCRIBED') input.onSubscribed();
-  };
-  const giveUp = (message: string) => {
-    if (!/Framework has been removed/.test(message)) return onFatal(exitCodes.error, message);
-    // The framework id is invalid now; the next leader registers as a new framework.
-    store.removeFramework();
-    void store.flushed().then(() => onFatal(exitCodes.removed, message));
-  };
-  const driver = createDriver({
-    masters,
-    network,
-    clock: input.connectionClock,
-    random: forkRandom(input.random),
-    log,
-    heartbeatFailureThreshold: options.mesosHeartbeatFailureThreshold,
-    framework: () => describeFramework(marathon),
-    onEvent: hear,
-    onDisconnected: () => loop.react(disconnected),
-  });
-  const effects: Effects = {
-    store,
-    log,
-    publish(event) {
-      activity.onEvent(event);
-      input.events.publish(event);
-    },
-    async call(call) {
-      countCall(metrics, call);
-      const outcome = await driver.send(call);
-      const offerId = call.accept?.offer_ids[0]?.value;
-      if (offerId !== undefined) loop.react((current) => offerUsed(current, offerId, outcome));
-    },
-    async probe(probe) {
-      const answer = await prober.ask(probe.url, probe.timeoutMs, probe.bodyBytes);
-      loop.react((current) => answered(current, probe, answer));
-    },
-  };
+  const parts: SchedulerParts = { input, store, activity, prober, dispatch: (update) => loop.react(update) };
+  const driver = subscribeToMesos(parts, masters, () => marathon);
   const sources = { now: clock.now, monotonic: clock.monotonic, random: input.random };
-  const marathon = takeOver({ options, effects, sources }, opened.loaded);
+  const marathon = takeOver({ options, effects: createEffects(parts, driver), sources }, opened.loaded);
   const loop = createLoop(marathon, clock, store.flushed);
   scope.defer(loop.close);
 
@@ -152,35 +129,108 @@ export async function startScheduler(input: SchedulerOptions): Promise<Scheduler
     store,
     driver,
     activity,
-    settleWrites: () => within(1000, store.flushed(), input.connectionClock),
+    settleWrites: () => waitAtMost(writeWaitMs, store.flushed(), connectionClock),
     act: loop.act,
-    change: createChanges(marathon, loop, store, activity),
+    change: createChangeQueue(marathon, loop, store, activity),
     async close(lastWritesMs) {
       driver.close();
       activity.close();
-      await within(lastWritesMs, store.flushed(), clock);
+      await waitAtMost(lastWritesMs, store.flushed(), clock);
       await scope.close();
     },
   };
 }
 
-function createChanges(marathon: Marathon, loop: Loop, store: StateStore, activity: Recorder): Scheduler['change'] {
-  /** Resolves when no change is in progress. */
-  let last: Promise<unknown> = Promise.resolve();
+/** Opens the store in ZooKeeper and lets `scope` close it. If opening fails, the scope is closed. */
+async function openStoreInScope(input: SchedulerOptions, scope: Scope): Promise<OpenStore> {
+  const onLost = (reason: string) => input.onFatal(exitCodes.storageLost, reason);
+  const opened = await openStore({ ...input, now: input.clock.now, onLost }).catch(async (error: unknown) => {
+    await scope.close();
+    throw error;
+  });
+  scope.defer(opened.close);
+  return opened;
+}
+
+/** Starts the driver, which keeps Marathon subscribed to whichever master leads. */
+function subscribeToMesos(parts: SchedulerParts, masters: Masters, getState: () => Marathon): Driver {
+  const { options, network, connectionClock, random, log } = parts.input;
+  return createDriver({
+    masters,
+    network,
+    clock: connectionClock,
+    random: forkRandom(random),
+    log,
+    heartbeatFailureThreshold: options.mesosHeartbeatFailureThreshold,
+    framework: () => describeFramework(getState()),
+    onEvent: (event) => receiveMesosEvent(parts, event),
+    onDisconnected: () => parts.dispatch(disconnected),
+  });
+}
+
+/** Passes an event of the master to the metrics, the activity log and the core. */
+function receiveMesosEvent(parts: SchedulerParts, event: SchedulerEvent): void {
+  const { input, activity, dispatch } = parts;
+  if (event.type === 'ERROR') {
+    exitAfterMesosError(parts, event.error.message);
+    return;
+  }
+  if (event.type === 'OFFERS') input.metrics.count('mesos.offers.incoming.counter', event.offers.offers.length);
+  if (event.type === 'UPDATE') countUpdate(input.metrics, event.update.status);
+  activity.onMesosEvent(event);
+  dispatch((marathon) => takeEvent(marathon, event));
+  if (event.type === 'SUBSCRIBED') input.onSubscribed();
+}
+
+/** An ERROR event ends the subscription for good. It has no code, so only its message tells the cause. */
+function exitAfterMesosError({ input, store }: SchedulerParts, message: string): void {
+  if (!/Framework has been removed/.test(message)) {
+    input.onFatal(exitCodes.frameworkError, message);
+    return;
+  }
+  // The framework id is invalid now. Without a stored id, the next leader registers as a new framework.
+  store.removeFramework();
+  void store.flushed().then(() => input.onFatal(exitCodes.frameworkRemoved, message));
+}
+
+/** The core never waits for an effect: the result of a call or a probe comes back later as a new input. */
+function createEffects({ input, store, activity, prober, dispatch }: SchedulerParts, driver: Driver): Effects {
+  return {
+    store,
+    log: input.log,
+    publish(event) {
+      activity.onEvent(event);
+      input.events.publish(event);
+    },
+    async call(call) {
+      countCall(input.metrics, call);
+      const outcome = await driver.send(call);
+      const offerId = call.accept?.offer_ids[0]?.value;
+      if (offerId !== undefined) dispatch((marathon) => offerUsed(marathon, offerId, outcome));
+    },
+    async probe(probe) {
+      const result = await prober.ask(probe.url, probe.timeoutMs, probe.bodyBytes);
+      dispatch((marathon) => answered(marathon, probe, result));
+    },
+  };
+}
+
+/** Planning a change may take several turns of the event loop, so changes are queued and made one at a time. */
+function createChangeQueue(marathon: Marathon, loop: Loop, store: StateStore, activity: Recorder): Scheduler['change'] {
+  let previousChange: Promise<unknown> = Promise.resolve();
   return async (change) => {
-    const made = last.then(() => inTurns(makeChange(marathon, change)));
-    last = made.catch(() => {});
-    const result = await made;
+    const thisChange = previousChange.then(() => inTurns(makeChange(marathon, change)));
+    previousChange = thisChange.catch(() => {});
+    const result = await thisChange;
     if (result.ok) activity.onChange(result.value, change);
-    // The deployment waits for the store too, and must begin before the caller continues.
+    // The loop starts waiting for the store first, so that the deployment begins before the caller continues.
     loop.settle();
     if (result.ok) await store.flushed();
     return result;
   };
 }
 
-/** Waits for `promise`, but at most `ms`. */
-async function within(ms: number, promise: Promise<void>, clock: Clock): Promise<void> {
+async function waitAtMost(ms: number, promise: Promise<void>, clock: Clock): Promise<void> {
   if (ms <= 0) return;
   let cancel = () => {};
   const timeout = new Promise<void>((resolve) => {

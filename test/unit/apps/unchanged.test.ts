@@ -18,7 +18,7 @@ it.each(readdirSync(folder))('nothing is left to change once %s is deployed', (f
   const created = accepted(readApp(fixture.app, context));
   const update = readAppUpdate(fixture.app, created.id, context);
   const mode = { partial: false, create: true };
-  const put = update.ok ? updateApp(created.id, update.value, mode, context, () => undefined) : update;
+  const put = update.ok ? updateApp(created.id, update.value, mode, context) : update;
   // Some old forms are only taken by POST.
   for (const deployed of put.ok ? [created, put.value] : [created]) {
     const answer = JSON.parse(JSON.stringify(serialiseApp(deployed))) as AppInfo;

@@ -57,7 +57,7 @@ const stateOf = (instances: readonly Instance[], fields: Partial<AppState> = {})
 });
 
 describe('a task', () => {
-  it('is shown with where it is and since when', () => {
+  it('includes its host and its start times', () => {
     const instance = launched('Running', 'TASK_RUNNING');
     expect(taskJson(app, instance, [health(instance.id, true)])).toEqual({
       appId: '/shop/web',
@@ -160,7 +160,7 @@ describe('an app', () => {
     lastTaskFailure: failure,
   });
 
-  it('is shown with what is asked for, and no more', () => {
+  it('includes only the requested embeds', () => {
     const bare = appInfo(app, new Set(), state);
     expect(bare).toMatchObject({ id: '/shop/web', cpus: 1 });
     for (const absent of [
@@ -250,7 +250,7 @@ describe('a group', () => {
     expect(shown([])).not.toHaveProperty('enforceRole');
   });
 
-  it('has what is asked for', () => {
+  it('includes the requested embeds', () => {
     const info = shown(['group.apps', 'group.apps.counts'], [launched('Running', 'TASK_RUNNING')]);
     expect(info).toMatchObject({ groups: [], apps: [{ tasksRunning: 1 }] });
   });
@@ -277,7 +277,7 @@ describe('the queue', () => {
     ],
   };
 
-  it('tells why offers were not used, as a funnel', () => {
+  it('counts the declined offers by reason', () => {
     const item = queueItem(app, queue, Date.parse(at(0)), false);
     expect(item).toMatchObject({
       count: 2,
@@ -326,7 +326,7 @@ describe('the queue', () => {
     expect(queueItem(app, delayed, Date.parse(at(99)), false).delay).toEqual({ timeLeftSeconds: 0, overdue: true });
   });
 
-  it('shows the last offers when asked to', () => {
+  it('includes the last unused offers on request', () => {
     expect(queueItem(app, queue, 0, true).lastUnusedOffers).toHaveLength(3);
   });
 });

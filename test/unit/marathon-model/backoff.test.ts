@@ -44,7 +44,7 @@ describe('the launch delay', () => {
     expect(delayAfter(undefined, app, condition, 5000)).toBeUndefined();
   });
 
-  it('is forgotten some time after', () => {
+  it('expires after the maximum delay', () => {
     const delay = delayAfter(undefined, app, 'Failed', 0) as LaunchDelay;
     expect(isDelayOver(delay, 10_000)).toBe(false);
     expect(isDelayOver(delay, 10_001)).toBe(true);
@@ -57,7 +57,7 @@ describe('the launch delay', () => {
     expect(delayKey(changed)).not.toBe(delayKey(app));
   });
 
-  it('is never beyond its limit, nor the first one beyond it', () => {
+  it('never exceeds its limit, even at the first failure', () => {
     fc.assert(
       fc.property(
         fc.nat(100),

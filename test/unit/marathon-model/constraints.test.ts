@@ -182,15 +182,19 @@ describe('a constraint', () => {
   });
 });
 
-describe('victims', () => {
+describe('instances to kill', () => {
   const age = (seconds: number, fields: Partial<Instance> = {}) =>
     makeInstance({ activeSince: at(seconds), ...fields });
   const idsOf = (instances: readonly Instance[]) => instances.map(({ id }) => id);
 
   it('are chosen by age, as the app says', () => {
     const [old, mid, young] = [age(1), age(2), age(3)] as [Instance, Instance, Instance];
-    expect(idsOf(selectVictims([mid, old, young], 1, [], 'YOUNGEST_FIRST', []))).toEqual(idsOf([young, mid]));
-    expect(idsOf(selectVictims([mid, old, young], 1, [], 'OLDEST_FIRST', []))).toEqual(idsOf([old, mid]));
+    expect(
+      idsOf(selectVictims([mid, old, young], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+    ).toEqual(idsOf([young, mid]));
+    expect(idsOf(selectVictims([mid, old, young], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] }))).toEqual(
+      idsOf([old, mid]),
+    );
   });
 
   it('are chosen by condition before age', () => {
@@ -223,45 +227,62 @@ describe('victims', () => {
       ['is being launched again', { condition: 'Provisioned', task: task(2) }],
     ] as const)('are those that never ran, not the database that %s', (_, fields) => {
       const database = makeInstance({ ...fields, reservation });
-      expect(idsOf(selectVictims([database, ...unused], 1, [], 'OLDEST_FIRST', []))).toEqual(idsOf(unused));
+      expect(
+        idsOf(selectVictims([database, ...unused], 1, [], { killSelection: 'OLDEST_FIRST', constraints: [] })),
+      ).toEqual(idsOf(unused));
     });
 
     it('are those with new volumes before a database that restarts', () => {
       const database = makeInstance({ condition: 'Scheduled', reservation, task: task(2) });
       const fresh = age(5, { reservation });
-      expect(selectVictims([database, fresh], 1, [], 'YOUNGEST_FIRST', [])).toEqual([fresh]);
+      expect(selectVictims([database, fresh], 1, [], { killSelection: 'YOUNGEST_FIRST', constraints: [] })).toEqual([
+        fresh,
+      ]);
     });
   });
 
   it('are waiting ones even if the groups are uneven', () => {
     const waiting = makeInstance({ condition: 'Scheduled' });
     const running = [1, 2, 3].map((seconds) => age(seconds, { placement: rack('a') }));
-    expect(selectVictims([...running, waiting], 3, [], 'YOUNGEST_FIRST', [['rack', 'GROUP_BY', '2']])).toEqual([
-      waiting,
-    ]);
+    expect(
+      selectVictims([...running, waiting], 3, [], {
+        killSelection: 'YOUNGEST_FIRST',
+        constraints: [['rack', 'GROUP_BY', '2']],
+      }),
+    ).toEqual([waiting]);
   });
 
-  it('begin with those that were named, even if more than asked for', () => {
+  it('begin with the named ones, even if fewer than the target remain', () => {
     const [a, b, c] = [age(1), age(2), age(3)] as [Instance, Instance, Instance];
-    expect(idsOf(selectVictims([a, b, c], 2, [a.id], 'YOUNGEST_FIRST', []))).toEqual([a.id]);
-    expect(idsOf(selectVictims([a, b, c], 1, [a.id], 'YOUNGEST_FIRST', []))).toEqual([a.id, c.id]);
-    expect(idsOf(selectVictims([a, b, c], 3, [a.id, b.id], 'YOUNGEST_FIRST', []))).toEqual([a.id, b.id]);
-    expect(selectVictims([a, b, c], 3, ['unknown'], 'YOUNGEST_FIRST', [])).toEqual([]);
+    expect(idsOf(selectVictims([a, b, c], 2, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] }))).toEqual([
+      a.id,
+    ]);
+    expect(idsOf(selectVictims([a, b, c], 1, [a.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] }))).toEqual([
+      a.id,
+      c.id,
+    ]);
+    expect(
+      idsOf(selectVictims([a, b, c], 3, [a.id, b.id], { killSelection: 'YOUNGEST_FIRST', constraints: [] })),
+    ).toEqual([a.id, b.id]);
+    expect(selectVictims([a, b, c], 3, ['unknown'], { killSelection: 'YOUNGEST_FIRST', constraints: [] })).toEqual([]);
   });
 
   it('keep groups even', () => {
     const inRack = (value: string, seconds: number) => age(seconds, { placement: rack(value) });
     const instances = [inRack('a', 1), inRack('a', 2), inRack('a', 3), inRack('b', 9)];
-    const victims = selectVictims(instances, 2, [], 'YOUNGEST_FIRST', [['rack', 'GROUP_BY', '2']]);
+    const victims = selectVictims(instances, 2, [], {
+      killSelection: 'YOUNGEST_FIRST',
+      constraints: [['rack', 'GROUP_BY', '2']],
+    });
     expect(victims.map(({ placement }) => placement && fieldValue(placement, 'rack'))).toEqual(['a', 'a']);
   });
 
-  it('keep groups even whatever the groups, and are as many as asked for', () => {
+  it('keep any groups even, and are as many as requested', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 15 }), fc.nat(15), (racks, keep) => {
         const instances = racks.map((value, index) => age(index, { placement: rack(`r${value}`) }));
         const constraints: Constraint[] = [['rack', 'GROUP_BY', '4']];
-        const victims = selectVictims(instances, keep, [], 'YOUNGEST_FIRST', constraints);
+        const victims = selectVictims(instances, keep, [], { killSelection: 'YOUNGEST_FIRST', constraints });
         expect(victims).toHaveLength(Math.max(0, instances.length - keep));
         expect(new Set(idsOf(victims)).size).toBe(victims.length);
         const spread = (left: readonly Instance[]) => {

@@ -86,7 +86,7 @@ describe('versions', () => {
     expect(getApp(stampVersions(root, target, at(10)), '/a')).toBe(one);
   });
 
-  it('do not see the order of what is a set', () => {
+  it('ignore the order of fields that are sets', () => {
     const one = makeApp('/a', {
       constraints: [
         ['x', 'UNIQUE'],
@@ -166,7 +166,7 @@ describe('a plan', () => {
     ]);
   });
 
-  it('stops what goes first, all of it at once', () => {
+  it('stops all removed apps in its first step', () => {
     expect(stepsOf(shop, makeRoot(makeApp('/new')))).toEqual([
       ['StopApplication /shop/api', 'StopApplication /shop/db', 'StopApplication /shop/web'],
       ['StartApplication /new'],
@@ -249,7 +249,7 @@ describe('a plan', () => {
     expect(deploymentInfo(planJson(made), 0, {})).toMatchObject({ currentStep: 0, currentActions: [] });
   });
 
-  it('may not take away what an app keeps its data on', () => {
+  it("may not remove an app's persistent volumes", () => {
     const resident = makeApp('/db', {
       container: {
         type: 'MESOS',
@@ -347,7 +347,7 @@ const trees = fc
 const withStampedVersions = (original: Group, target: Group) => stampVersions(original, target, at(10));
 
 describe('any plan', () => {
-  it('does everything once, and what is depended on before what depends on it', () => {
+  it('has each action once, with dependencies before their dependents', () => {
     fc.assert(
       fc.property(trees, trees, (original, wanted) => {
         const target = withStampedVersions(original, wanted);
@@ -406,7 +406,7 @@ describe('any plan', () => {
     );
   });
 
-  it('needs no more than memory for a chain as long as a laptop may have', () => {
+  it('handles a very long chain of dependencies without overflowing the stack', () => {
     const apps = Array.from({ length: 3000 }, (_, index) =>
       makeApp(`/chain/n${index}`, { dependencies: index === 0 ? [] : [`/chain/n${index - 1}`] }),
     );

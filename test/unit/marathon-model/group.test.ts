@@ -93,7 +93,7 @@ describe('the rules of the whole tree', () => {
     expect(validateRoot(both)).toEqual([{ path: '/', errors: [cyclic] }]);
   });
 
-  it('wants roles that the groups allow', () => {
+  it('requires roles that the groups allow', () => {
     const root = putGroup(
       emptyRoot(at(0)),
       { ...emptyGroup('/dev', at(0), true), apps: { '/dev/a': makeApp('/dev/a', { role: 'dev' }) } },
@@ -167,7 +167,7 @@ describe('an update of a group', () => {
     expect(getApp(made, '/lab/a/x')).toMatchObject({ dependencies: ['/lab/b/y'], version: at(10), cpus: 1 });
   });
 
-  it('refuses ids outside the group', () => {
+  it('rejects ids outside the group', () => {
     expect(problemOf(change(root, '/shop', { apps: [{ id: '/other/app', cmd: 'sleep 1' }] }))).toEqual({
       status: 422,
       body: {
@@ -180,7 +180,7 @@ describe('an update of a group', () => {
     });
   });
 
-  it('tells the errors of its apps', () => {
+  it('reports the errors of its apps', () => {
     expect(problemOf(change(root, '/shop', { apps: [{ id: 'x' }] })).body).toMatchObject({
       details: [
         { path: '/', errors: ["AppDefinition must either contain one of 'cmd' or 'args', and/or a 'container'."] },
@@ -219,7 +219,7 @@ describe('an update of a group', () => {
     });
   });
 
-  it('lets version and scale stand alone', () => {
+  it('allows version and scaleBy only without other fields', () => {
     const message = 'not allowed in conjunction with other properties.';
     expect(problemOf(change(root, '/shop', { scaleBy: 2, apps: [] })).body).toMatchObject({
       details: [{ path: '/scaleBy', errors: [message] }],

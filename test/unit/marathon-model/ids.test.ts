@@ -14,7 +14,7 @@ import { seeded } from './make.ts';
 const uuid = 'b6ff5fa5-7714-11e7-a55c-5ecf1c4671f6';
 
 describe('UUIDs', () => {
-  it('by time hold the time', () => {
+  it('that are time-based encode the time', () => {
     const now = Date.UTC(2024, 4, 1, 10);
     const made = timeUuid(now, () => 0);
     const [low = '', mid = '', high = ''] = made.split('-');
@@ -22,7 +22,7 @@ describe('UUIDs', () => {
     expect(Number(ticks / 10_000n) - 12_219_292_800_000).toBe(now);
   });
 
-  it('have their version, variant and a node of nobody', () => {
+  it('have their version, their variant and a node with the multicast bit', () => {
     fc.assert(
       fc.property(fc.nat(), fc.nat(), (now, seed) => {
         expect(timeUuid(now, seeded(seed))).toMatch(

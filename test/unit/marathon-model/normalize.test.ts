@@ -138,17 +138,17 @@ describe('any definition', () => {
     );
   });
 
-  it('is not changed by an update that says nothing, nor by one that says it all again', () => {
+  it('is not changed by an empty update, nor by one that repeats all its fields', () => {
     fc.assert(
       fc.property(bodies, (body) => {
         const app = accepted(readApp(body, context));
         const there: ReadContext = { ...context, root: makeRoot(app) };
         const mode = { partial: true, create: true };
-        expect(accepted(updateApp('/g/app', {}, mode, there, () => undefined))).toEqual(app);
+        expect(accepted(updateApp('/g/app', {}, mode, there))).toEqual(app);
         const { version: _v, versionInfo: _i, ...all } = serialiseApp(app);
         const update = accepted(readAppUpdate(JSON.parse(JSON.stringify(all)), '/g/app', there));
-        expect(accepted(updateApp('/g/app', update, mode, there, () => undefined))).toEqual(app);
-        expect(accepted(updateApp('/g/app', update, { ...mode, partial: false }, there, () => undefined))).toEqual(app);
+        expect(accepted(updateApp('/g/app', update, mode, there))).toEqual(app);
+        expect(accepted(updateApp('/g/app', update, { ...mode, partial: false }, there))).toEqual(app);
       }),
     );
   });
@@ -173,7 +173,7 @@ describe('any body', () => {
     )
     .map(([body, name, value]) => ({ ...body, [name]: value }));
 
-  it('is taken or refused, never thrown at', () => {
+  it('is accepted or rejected, and never throws', () => {
     fc.assert(
       fc.property(fc.oneof(json, almost), (body) => {
         for (const result of [
@@ -188,7 +188,7 @@ describe('any body', () => {
     );
   });
 
-  it('is JSON or refused', () => {
+  it('is parsed as JSON or rejected', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         const result = atOnce(parseJson(text));

@@ -55,7 +55,7 @@ function reasons(offer: Offer, app: AppDefinition, changes: Partial<MatchContext
   return result.kind === 'refused' ? result.reasons : 'match';
 }
 
-describe('an offer is refused', () => {
+describe("an offer doesn't match", () => {
   it.each<[string, string[], Offer, Partial<AppDefinition>]>([
     ['for want of cpus', ['InsufficientCpus'], usual(), { cpus: 5 }],
     ['for want of memory', ['InsufficientMemory'], usual(), { mem: 5000 }],
@@ -125,7 +125,7 @@ describe('resources', () => {
     ]);
   });
 
-  it("may come from the app's role and from nobody's at once", () => {
+  it('may combine reserved and unreserved ones', () => {
     const offer = offerOf([scalar('cpus', 0.5, role('web')), scalar('cpus', 1), scalar('mem', 256)]);
     const app = makeApp('/app', { ...noPorts, role: 'web' });
     expect(matched(offer, app).resources).toEqual([
@@ -159,7 +159,7 @@ describe('resources', () => {
     expect(reasons(offerOf([reserved, memory]), makeApp('/app', noPorts))).toEqual(['InsufficientCpus']);
   });
 
-  it('that are reserved for an instance, volumes, or may be taken back are left', () => {
+  it("aren't used if they are reserved for an instance, are volumes, or are revocable", () => {
     const forInstance = { labels: { labels: [{ key: 'marathon_task_id', value: 't' }] } };
     const offer = offerOf([
       scalar('cpus', 9, { role: 'web', reservation: forInstance }),
@@ -259,7 +259,7 @@ describe('ports of an instance that keeps data', () => {
     expect(again([0, 0, 0, 0], [31002, 31000, 31003, 31001])).toEqual([31002, 31000, 31003, 31001]);
   });
 
-  it('are others where the app or the offer wants it so', () => {
+  it("change if the app names other ports or the old ones aren't offered", () => {
     expect(again([0, 31002], [31002])?.[1]).toBe(31002);
     expect(again([0, 0], [30000, 31001])?.[1]).toBe(31001);
   });

@@ -47,7 +47,7 @@ const offer = (...resources: Resource[]): Offer => ({
 const match = (pod: PodDefinition, of: Offer) => matchOffer(of, pod, { config, placed: [], random: seeded(1), now: 0 });
 
 describe('pods', () => {
-  test('take part in deployments under names of their own', () => {
+  test('have their own action names in deployments', () => {
     const before = makeRoot(makeApp('/app'));
     const withPod = stampVersions(before, putApps(before, [makePod('/g/pod')], at(1)), at(1));
     const options = { id: 'D1', version: at(1) };
@@ -94,7 +94,7 @@ describe('pods', () => {
     expect(accepted(readPod(serialisePod(pod), { config, root: makeRoot(), now: t0 }))).toEqual(pod);
   });
 
-  test('take what their executor and all their containers take', () => {
+  test("need the sum of their executor's and their containers' resources", () => {
     const pod = makePod('/pod');
     expect(resourcesOf(pod)).toEqual({ cpus: 0.4, mem: 128, disk: 11, gpus: 0 });
     expect(match(pod, offer(scalar('cpus', 0.3), scalar('mem', 200), scalar('disk', 100)))).toMatchObject({
@@ -140,7 +140,7 @@ describe('pods', () => {
     ]);
   });
 
-  test('off the host network their containers are reached by the ports of their own', () => {
+  test("use container ports when they aren't on the host network", () => {
     const pod = makePod('/pod', {
       networks: [{ mode: 'container', name: 'net' }],
       containers: [

@@ -100,13 +100,13 @@ describe('scaling', () => {
     expect(decide(app, [b], [a.id])).toEqual({ kill: [], start: 1, done: false });
   });
 
-  it('does not count instances that were given up', () => {
+  it('does not count instances that are unreachable and inactive', () => {
     const [a, b] = running(2, v1) as [Instance, Instance];
     expect(decide(appOf(2), [{ ...a, condition: 'UnreachableInactive' }, b]).start).toBe(1);
     expect(decide(appOf(2), [{ ...a, condition: 'Unreachable' }, b]).start).toBe(0);
   });
 
-  it('keeps the place of one whose data is on a lost agent, and goes on with the others', () => {
+  it('keeps the slot of an instance whose data is on an unreachable agent, and starts the others', () => {
     const [a, b, c] = running(3, v1, { reservation: { volumes: [] } }) as [Instance, Instance, Instance];
     const resting = [a, b].map((instance): Instance => ({ ...instance, goal: 'Stopped', condition: 'Killed' }));
     const lost: Instance = { ...c, goal: 'Stopped', condition: 'Unreachable' };
@@ -184,7 +184,7 @@ describe('a rolling replacement begins', () => {
     expect(decision).toEqual({ kill: [instances[1]?.id], start: 2, done: false });
   });
 
-  it('and is done at once when no instances are wanted and none are there', () => {
+  it('and is done at once when the app is scaled to zero and has no instances', () => {
     expect(decideRestart(input(appOf(0), []), beginRestart(input(appOf(0), []))).done).toBe(true);
   });
 
@@ -292,7 +292,7 @@ const scenarios = fc.record({
 });
 
 describe('a rolling replacement under any failures', () => {
-  it('never gives up too many, never starts too many, and ends when instances become healthy', () => {
+  it('never kills or starts too many, and ends when instances become healthy', () => {
     fc.assert(
       fc.property(scenarios, (scenario) => {
         const { instances, minimumHealthCapacity, maximumOverCapacity, checked, readiness } = scenario;
@@ -399,7 +399,7 @@ describe('a rolling replacement under any failures', () => {
 });
 
 describe('scaling under any failures', () => {
-  it('ends with the wanted number', () => {
+  it('ends with the desired number of instances', () => {
     fc.assert(
       fc.property(scenarios, ({ seed, instances, present, checked, readiness }) => {
         const app = appOf(instances, {

@@ -53,7 +53,7 @@ describe('a label selector', () => {
     });
   });
 
-  it('is read or refused, whatever it is', () => {
+  it('of any text is parsed or rejected, and never throws', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
         const result = parseSelector(text);

@@ -55,7 +55,7 @@ function mapped(
 }
 
 describe('the environment of a task', () => {
-  it('tells it what it is', () => {
+  it('describes the task and its app', () => {
     expect(
       environmentOf(makeApp('/shop/web', { cpus: 0.5, mem: 32, disk: 1, gpus: 2, ...{ portDefinitions: [] } })),
     ).toEqual({
@@ -83,7 +83,7 @@ describe('the environment of a task', () => {
     expect(javaDouble(value)).toBe(expected);
   });
 
-  it('has the labels, with names made fit', () => {
+  it('has the labels, under names that are valid for variables', () => {
     const labels = { owner: 'me', 'a.b-c': 'x', long: 'v'.repeat(512), [`k${'x'.repeat(492)}`]: 'v' };
     expect(environmentOf(makeApp('/a', { labels }))).toMatchObject({
       MARATHON_APP_LABELS: 'OWNER A_B_C',
@@ -141,7 +141,7 @@ describe('the environment of a task', () => {
     });
   });
 
-  it('lets the app have the last word, and a prefix keep the rest apart', () => {
+  it("prefers the app's own variables, and applies the configured prefix to generated ones", () => {
     const app = makeApp('/a', { env: { HOST: 'mine', MARATHON_APP_ID: 'me' } });
     expect(environmentOf(app, [31000])).toMatchObject({ HOST: 'mine', MARATHON_APP_ID: 'me', PORT0: '31000' });
     const prefixed = environmentOf(app, [31000], { config: { ...config, envVarsPrefix: 'CTX_' }, enforceRole: true });

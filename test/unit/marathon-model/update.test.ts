@@ -14,7 +14,6 @@ import type { AppDefinition } from '../../../src/protocols/marathon/types.ts';
 import { atOnce } from '../../../src/support/turns.ts';
 import { accepted, at, config, makeApp, makeRoot, problemOf } from './make.ts';
 
-const none = () => undefined;
 const contextWith = (...apps: AppDefinition[]): ReadContext => ({ config, root: makeRoot(...apps), now: at(10) });
 
 const full = makeApp('/app', {
@@ -33,7 +32,7 @@ const full = makeApp('/app', {
 function update(app: AppDefinition | undefined, body: unknown, mode = { partial: true, create: true }) {
   const context = app ? contextWith(app) : contextWith();
   const read = readAppUpdate(body, '/app', context);
-  return read.ok ? updateApp('/app', read.value, mode, context, none) : read;
+  return read.ok ? updateApp('/app', read.value, mode, context) : read;
 }
 
 describe('a partial update', () => {
@@ -95,7 +94,7 @@ describe('a partial update', () => {
     });
   });
 
-  it('refuses to mix legacy with new fields', () => {
+  it('rejects a mix of legacy and new fields', () => {
     expect(problemOf(update(full, { ipAddress: {}, networks: [{ mode: 'host' }] }))).toEqual({
       status: 422,
       body: { message: 'cannot mix deprecated and canonical network APIs' },
@@ -106,7 +105,7 @@ describe('a partial update', () => {
     });
   });
 
-  it('leaves the role of an app that keeps data, unless forced', () => {
+  it("can't change the role of an app with persistent volumes, unless forced", () => {
     const volumes = [
       { containerPath: 'd', mode: 'RW', persistent: { type: 'root', size: 1, constraints: [] } },
     ] as const;
@@ -119,7 +118,7 @@ describe('a partial update', () => {
     const root = putApp(emptyRoot(at(0)), resident, at(0));
     const context = { config: { ...config, mesosRole: 'other' }, root, now: at(10) };
     const change = (force: boolean) =>
-      updateApp('/g/app', { role: 'other' }, { partial: true, create: true }, { ...context, force }, none);
+      updateApp('/g/app', { role: 'other' }, { partial: true, create: true }, { ...context, force });
     expect(problemOf(change(false))).toMatchObject({ status: 422, body: { details: [{ path: '/role' }] } });
     expect(accepted(change(true)).role).toBe('other');
   });
@@ -133,10 +132,11 @@ describe('a version in an update', () => {
     const read = accepted(readAppUpdate({ version: at(0) }, '/app', context));
     expect(versionToRestore(read)).toBe(at(0));
     const asked: string[] = [];
-    const app = updateApp('/app', read, { partial: true, create: true }, context, (id, version) => {
+    const findVersion = (id: string, version: string) => {
       asked.push(`${id} ${version}`);
       return old;
-    });
+    };
+    const app = updateApp('/app', read, { partial: true, create: true, findVersion }, context);
     expect(accepted(app)).toBe(old);
     expect(asked).toEqual([`/app ${at(0)}`]);
   });
@@ -150,10 +150,11 @@ describe('a version in an update', () => {
     });
   });
 
-  it('is refused when it is unknown', () => {
-    expect(
-      problemOf(updateApp('/app', { version: at(5) }, { partial: true, create: true }, context, none)),
-    ).toMatchObject({ status: 404, body: { message: "App '/app' does not exist" } });
+  it('is rejected when it is unknown', () => {
+    expect(problemOf(updateApp('/app', { version: at(5) }, { partial: true, create: true }, context))).toMatchObject({
+      status: 404,
+      body: { message: "App '/app' does not exist" },
+    });
   });
 
   it("can't be combined with other fields, except the id", () => {
@@ -174,14 +175,14 @@ describe('an update of an app that does not exist', () => {
     expect(app).toMatchObject({ id: '/app', cpus: 1, version: at(10) });
   });
 
-  it('is refused by PATCH', () => {
+  it('is rejected by PATCH', () => {
     expect(problemOf(update(undefined, { cmd: 'sleep 1' }, { partial: true, create: false }))).toEqual({
       status: 404,
       body: { message: "App '/app' does not exist" },
     });
   });
 
-  it('is refused when it is incomplete', () => {
+  it('is rejected when it is incomplete', () => {
     expect(problemOf(update(undefined, { instances: 2 })).status).toBe(422);
   });
 });
@@ -214,7 +215,7 @@ describe('a list of updates', () => {
     ]);
   });
 
-  it('refuses one without an id', () => {
+  it('rejects an update without an id', () => {
     expect(problemOf(readAppUpdates([{ cpus: 1 }], contextWith()))).toEqual({
       status: 422,
       body: { message: 'requirement failed: App Update must have app id set' },

@@ -40,7 +40,7 @@ describe('the history', () => {
     expect(entriesOf(log, '/web')[0]?.type).toBe('deployment');
   });
 
-  it('is bounded over removed apps, and in all', () => {
+  it('limits the number of removed apps and the total number of entries', () => {
     const { log, crash, change } = newLog();
     change('/db');
     for (let i = 0; i < 300; i++) change(`/gone${i}`, 'removal');
@@ -83,7 +83,7 @@ describe('the history', () => {
     expect(atOnce).toEqual(['activity/web']);
   });
 
-  it('has nodes that were lost and are back, and looks for them only in between', () => {
+  it('records that a node was lost and came back, and polls the master only while it is lost', () => {
     const { log } = newLog();
     const nodes: KnownNodes = new Map();
     const agent = { id: 'S1', pid: 'slave(1)@h:1', hostname: 'h', active: true, attributes: { node: 'node-1' } };
@@ -101,7 +101,7 @@ describe('the history', () => {
     ]);
   });
 
-  it("is partial where only Marathon's own API tells it", () => {
+  it("is marked as partial when it is derived from Marathon's standard API alone", () => {
     const [scaled, failed] = ['2026-01-02T00:00:00.000Z', '2026-01-03T00:00:00.000Z'];
     const app = {
       id: '/web',

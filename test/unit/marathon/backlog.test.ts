@@ -66,7 +66,7 @@ test.each(['during', 'after'])('all instances are launched if they fit, %s their
   expect(counts('/a/many')).toEqual([250, 0, 0]);
 });
 
-test('a new definition replaces the waiting instances, and a smaller number forgets them', () => {
+test('a new definition replaces the queued instances, and scaling down expunges them', () => {
   const { deploy, cancel, offer, counts } = cluster();
   deploy('/a', many);
   cancel();

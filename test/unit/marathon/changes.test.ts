@@ -10,7 +10,7 @@ import { lead } from './leading.ts';
 const count = 200;
 const body = { apps: Array.from({ length: count }, (_, i) => ({ id: `app-${i}`, cmd: 'sleep 1000', instances: 1 })) };
 
-test('a large change gives way after each app, and changes nothing before its end', () => {
+test('a large change yields after each app, and modifies the state only at its end', () => {
   const { marathon } = lead();
   const before = marathon.root;
   const update = accepted(atOnce(readGroupUpdate(body, '/large', { config, root: before, now: t0 })));

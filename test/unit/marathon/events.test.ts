@@ -42,7 +42,7 @@ function subscribe(maxOutstanding = 3, query = '') {
   return { clock, bus, streams, response, publish };
 }
 
-test('a silent stream is kept alive', () => {
+test('an idle stream gets keep-alives', () => {
   const { clock, response } = subscribe();
   response.text = '';
   clock.advance(9_999);

@@ -110,7 +110,7 @@ async function endAtEveryStep(actions: readonly Action[], from: number, launches
 const start: Action = { do: 'put', app: app() };
 const careful = { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 };
 
-describe('a leader may end at any step, and the next one goes on: nothing is lost, nothing launched twice', () => {
+describe('after a failover at any step, no instance is lost or launched twice', () => {
   test('first deployment', () => endAtEveryStep([start], 0, 2));
   test('scaling up', () => endAtEveryStep([start, { do: 'put', app: app({ instances: 3 }) }], 1, 3));
   test('scaling down', () => endAtEveryStep([start, { do: 'put', app: app({ instances: 1 }) }], 1, 2));
@@ -120,7 +120,7 @@ describe('a leader may end at any step, and the next one goes on: nothing is los
   test('removal', () => endAtEveryStep([start, { do: 'remove' }], 1, 2));
 });
 
-test('random requests, failures and changes of the leader end in the wanted state', async () => {
+test('random requests, failures and failovers converge to the desired state', async () => {
   const what: fc.Arbitrary<Action> = fc.oneof(
     fc.record({
       do: fc.constant('put' as const),

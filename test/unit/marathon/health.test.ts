@@ -64,7 +64,7 @@ function watch(fields: Partial<AppHealthCheck> = {}) {
   };
 }
 
-describe('the answer to a check', () => {
+describe('the result of a health check', () => {
   test.skipIf(noFileLimit).each(['http', 'tcp'])(
     "isn't a failure if Marathon can't open a socket for %s",
     async (scheme) => {
@@ -104,7 +104,7 @@ describe('the answer to a check', () => {
       if (!alive) expect(health()?.lastFailureCause).toBe(`HTTP status ${status}`);
     });
 
-  test('no answer: unhealthy, with the cause', () => {
+  test("a task that doesn't respond is unhealthy, and the cause is recorded", () => {
     const { answers, next, health } = watch();
     answers('Connection refused');
     next();

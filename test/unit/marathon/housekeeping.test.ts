@@ -71,7 +71,7 @@ describe('unreachable agents', () => {
     expect([started(), killed()]).toEqual([0, []]);
   });
 
-  test('an inactive instance is forgotten after a time', () => {
+  test('an inactive instance is expunged after a time', () => {
     const { pass, get } = keep({ unreachableStrategy }, ['Unreachable']);
     pass(10 * minute - 1);
     expect(get(0)).toBeDefined();

@@ -74,7 +74,7 @@ describe('the demand for offers', () => {
     expect(told()).toEqual(['revive a', 'revive a,b', 'suppress a', 'suppress b', 'revive b']);
   });
 
-  test('requests offers after a subscription for what came up meanwhile', () => {
+  test('revives offers after subscribing, for the roles that came to need them meanwhile', () => {
     const { put, told, act, marathon } = demandOf(5000);
     marathon.framework.subscribedAt = undefined;
     expect(describeFramework(marathon).suppressed_roles).toEqual(['*', 'a', 'b']);
@@ -149,7 +149,7 @@ test('an instance is launched once, however many offers come, and only when its 
   expect(killed()).toEqual(['app.instance-1._app.1']);
 });
 
-test('an offer whose launches were cancelled may come again at once, for what replaces them', () => {
+test('an offer whose launches were cancelled is declined without a filter', () => {
   const instances = [makeInstance({ id: 'app.instance-1', condition: 'Scheduled' })];
   const { act, calls } = lead({ root: makeRoot(makeApp('/app', { portDefinitions: [] })), instances });
   const offer = makeOffer('O');
@@ -177,7 +177,7 @@ test('the first event of an instance says that it has no agent yet', () => {
   ]);
 });
 
-test('tasks of a lost agent are asked for at once, unless the master has reported them', () => {
+test('tasks of a lost agent are reconciled at once, unless the master has reported them', () => {
   const onAgent = (agentId: string) => ({ placement: { agentId, host: 'h', attributes: [] } });
   const instances = [
     instance('1', 'Running', onAgent('S1')),

@@ -4,7 +4,7 @@ import { describeOptions, parseOptions } from '../../../src/embedded/marathon/op
 const master = '--master=zk://a:1,b:2/mesos';
 
 describe("Marathon's options", () => {
-  test('have the defaults of the original', () => {
+  test("have upstream Marathon's defaults", () => {
     expect(parseOptions([master], {})).toMatchObject({
       master: 'zk://a:1,b:2/mesos',
       zk: { servers: 'localhost:2181', path: '/marathon' },

@@ -113,7 +113,7 @@ describe('statuses of containers', () => {
     expect(now()?.healthy).toBe(false);
   });
 
-  test("end an instance that isn't wanted, unless it has reserved resources", () => {
+  test("expunge an instance whose goal isn't Running, unless it has a reservation", () => {
     for (const [goal, kept] of [
       ['Decommissioned', false],
       ['Stopped', true],

@@ -104,14 +104,14 @@ describe('an instance that does not lead', () => {
     expect(asked).toEqual([]);
   });
 
-  test('refuses to forward a request that has been here before', async () => {
+  test('rejects a request that is in a proxying loop', async () => {
     const response = await fetch(`${url}/ping`, { headers: { 'X-Marathon-Via': '1.1 standby:8080' } });
     expect(response.status).toBe(502);
     expect(await response.json()).toEqual({ message: 'Detected proxying loop.' });
     expect(asked).toEqual([]);
   });
 
-  test('answers 502 when the leader can not be reached', async () => {
+  test('responds with 502 when the leader is unreachable', async () => {
     leader.closeAllConnections();
     await new Promise((resolve) => leader.close(resolve));
     const response = await fetch(`${url}/v2/apps`);
@@ -145,7 +145,7 @@ describe('an instance that does not lead', () => {
     expect(asked).toMatchObject([{ method: 'PUT', body: '{}' }]);
   });
 
-  test('answers 502 when the leader does not answer in time', async () => {
+  test('responds with 502 when the leader times out', async () => {
     mute = true;
     const response = await fetch(`${url}/v2/apps`);
     expect(response.status).toBe(502);

@@ -55,7 +55,7 @@ const waiting = (more: Partial<Instance> = {}): Instance =>
   makeInstance({ id: 'keeper.instance-1', appId: '/keeper', role: 'dev', condition: 'Scheduled', ...more });
 
 describe('reservations', () => {
-  test('are made of unreserved resources, volumes included, in the name of framework and instance', () => {
+  test('reserve unreserved resources and create volumes, labelled with the framework and the instance', () => {
     const app = keeper();
     const match = reservable(app, usual);
     if (match.kind !== 'match') throw new Error('no match');
@@ -105,7 +105,7 @@ describe('reservations', () => {
     expect(volumes[0]?.persistenceId).toBe(`keeper#data#${volumes[0]?.uuid}`);
   });
 
-  test('take the smallest mount that does, whole, and no more than what is wanted of a path', () => {
+  test('take the whole of the smallest mount disk that fits, but only the requested size of a path disk', () => {
     const resources = [
       ...usual,
       disk('MOUNT', '/mnt/large', 500),
@@ -127,7 +127,7 @@ describe('reservations', () => {
     expect(volumeOf({ type: 'root', size: 101 })).toEqual(['InsufficientDisk']);
   });
 
-  test('are used by the instance they were made for alone', () => {
+  test('are only used by the instance that they were made for', () => {
     const app = keeper();
     const match = reservable(app, usual);
     if (match.kind !== 'match') throw new Error('no match');
@@ -147,7 +147,7 @@ describe('reservations', () => {
     ).toMatchObject({ kind: 'refused', reasons: expect.arrayContaining(['UnfulfilledRole']) });
   });
 
-  test('of instances that are over are given back: volumes destroyed first', () => {
+  test('of decommissioned instances are released, and their volumes are destroyed first', () => {
     const labels = {
       labels: [
         { key: 'marathon_framework_id', value: 'F1' },
@@ -173,7 +173,7 @@ describe('reservations', () => {
     ]);
   });
 
-  test('keep a removed instance known until its volumes are destroyed, which may be offered last', () => {
+  test('keep a decommissioned instance until its volumes are destroyed, even if those are offered last', () => {
     const instance = waiting({ condition: 'Killed', goal: 'Stopped', reservation: { volumes: [] } });
     const { marathon, act } = lead({ root: makeRoot(keeper()), instances: [instance] });
     act((current) => decommission(current, [instance.id]));
@@ -186,7 +186,7 @@ describe('reservations', () => {
     expect(isKnownAfter(scalar('disk', 5, { disk: { persistence: { id: 'v' } } }))).toBe(false);
   });
 
-  test('are given up when no offer shows them in time', () => {
+  test("time out if they don't appear in an offer", () => {
     const instance = waiting({ reservation: { volumes: [], askedAt: t0 } });
     const { marathon, pass } = lead(
       { root: makeRoot(keeper()), instances: [instance] },
@@ -198,7 +198,7 @@ describe('reservations', () => {
     expect(marathon.instances.has(instance.id)).toBe(false);
   });
 
-  test('keep their instance known when it has no task to end', () => {
+  test('keep their instance from being expunged when it has no task to kill', () => {
     const reservation = { volumes: [] };
     const { marathon } = lead({
       root: makeRoot(keeper()),
@@ -214,7 +214,7 @@ describe('reservations', () => {
     ]);
   });
 
-  test('keep their instance known while its agent is away, and its next task waits for it', () => {
+  test('keep their instance while its agent is unreachable, and its next task waits for that agent', () => {
     const away = waiting({
       condition: 'Unreachable',
       task: { id: 'task-1', hostPorts: [], stagedAt: t0, ipAddresses: [] },

@@ -15,13 +15,13 @@ import { isUpgrade } from '../model/versions.ts';
 import { failureOf, observedUpMs, provenMs } from './failure.ts';
 import { type ActivityLog, add, addRepeat, entriesOf, timeOf, touch } from './log.ts';
 
-/** Turns what happens to apps and pods into entries. */
+/** Turns changes, crashes and failed health checks of apps and pods into entries of the activity log. */
 
 type EventOf<T> = Extract<EventContent, { eventType: T }>;
 
 const mostMessageLength = 300;
 
-/** Call it when a change is accepted, before its deployment changes any instance. */
+/** Adds an entry for each app of an accepted change. Call it before the deployment changes any instance. */
 export function recordChange(log: ActivityLog, marathon: Marathon, plan: DeploymentPlan, change: Change): void {
   const { isRollback = false, isDefinitionRollback = false, purpose } = change;
   const affected = new Set(affectedApps(plan));
@@ -48,9 +48,9 @@ function changeTo({ id, versionInfo, instances, labels }: RunSpec): ChangeActivi
   return { type: 'deployment', app: id, version: versionInfo.lastConfigChangeAt, instances, ...(commit && { commit }) };
 }
 
-/** Notes in the entry of a version's deployment whether it has failed. */
+/** Sets or clears the failure in the entry of the deployment that introduced this version of the app. */
 export function recordFailure(log: ActivityLog, marathon: Marathon, spec: RunSpec, isReplaced: boolean): void {
-  // Without instances there is nothing new to judge by.
+  // An app without instances gives no new evidence, so its entry stays as it is.
   if (spec.instances === 0) return;
   const version = spec.versionInfo.lastConfigChangeAt;
   const changes = changesOf(log, spec);
@@ -60,20 +60,23 @@ export function recordFailure(log: ActivityLog, marathon: Marathon, spec: RunSpe
     ? undefined
     : failureOf(marathon, spec, entriesOf(log, spec.id), isReplaced && !hasSucceeded ? first : undefined);
   if (failure === first?.failure) return;
-  // The deployment may be older than the record.
+  // The deployment has no entry if it is older than the activity log.
   const entry = first ?? add(log, changeTo(spec), version);
   if (failure === undefined) delete entry.failure;
   else entry.failure = failure;
   touch(log, entry);
 }
 
-/** Without this note, a version would be judged by its crashes alone while it has no task, as after `start`. */
+/**
+ * Marks a version as working once one of its tasks has run long enough. Otherwise its earlier crashes would make it
+ * look failed whenever it has no running task, as right after the cluster starts.
+ */
 export function recordWorked(log: ActivityLog, marathon: Marathon, spec: RunSpec, instance: Instance): void {
   if (instance.condition !== 'Running' || observedUpMs(marathon, spec, instance) < provenMs) return;
   const last = changesOf(log, spec).at(-1);
   if (!last || last.hasWorked) return;
   last.hasWorked = true;
-  // No new revision, since the entry's text stays the same.
+  // Save the entry without a new revision, because its displayed text stays the same.
   log.onChange(spec.id);
 }
 
@@ -96,7 +99,9 @@ export function recordDeploymentEnd(log: ActivityLog, event: EventOf<'deployment
     }
 }
 
-/** The last leader may have ended before it stored how a deployment ended. */
+/**
+ * Clears the state `running` of deployments that have ended: the previous leader may have died before it saved that.
+ */
 export function forgetStaleStates(log: ActivityLog, { deployments }: Marathon): void {
   for (const entry of [...log.entries.values()].flat().filter(isChange)) {
     if (entry.state !== 'running' || deployments.has(entry.deployment ?? '')) continue;
@@ -106,7 +111,7 @@ export function forgetStaleStates(log: ActivityLog, { deployments }: Marathon): 
 }
 
 /**
- * Call it before the status changes its instance.
+ * Adds an entry if a task has crashed. Call it before the status is applied to the instance.
  * @param drainedTaskId the last task that was stopped with its node
  * @returns whether the task has crashed
  */
@@ -120,7 +125,7 @@ export function recordStatus(
   if (['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)) return false;
   const instance = marathon.instances.get(parseTaskId(taskId)?.instanceId ?? '');
   const spec = instance && definitionOf(marathon, instance);
-  // A removal stays an app's last entry, by which the limit for removed apps finds it.
+  // A removed app gets no more entries: eviction recognises it by the removal being its last entry.
   if (!spec || !marathon.specs.has(spec.id)) return false;
   recordWorked(log, marathon, spec, instance);
   if (taskId === drainedTaskId || !['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED', 'TASK_KILLED'].includes(state))
@@ -140,7 +145,10 @@ export function recordStatus(
   return true;
 }
 
-/** @param isRunning asks an instance's agent whether its task runs */
+/**
+ * Records that an instance has become unhealthy, or has recovered.
+ * @param isRunning queries the instance's agent for whether its task runs
+ */
 export async function recordHealth(
   log: ActivityLog,
   marathon: Marathon,
@@ -168,7 +176,7 @@ export async function recordHealth(
 
 function taskOf(instance: Instance, spec: RunSpec, message: string) {
   const { placement } = instance;
-  // Messages may quote a URI or a command.
+  // A message may quote a URI or a command with a secret in it, so redact all but the plain exit messages.
   const [, safe] = /^(Command|Container) exited with status \d+$/.test(message) ? [] : redact([spec.env, message], []);
   return {
     app: spec.id,

@@ -4,18 +4,18 @@ import type { Marathon } from '../core/state.ts';
 import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 
-/** A version with a task that was up for this long has worked, whatever happened later. */
+/** A version counts as working once one of its tasks has been up for this long, whatever happens later. */
 export const provenMs = 60_000;
-/** As long as `deploy` waits for a task without a health check. */
+/** A task counts as up after this time, which is how long `deploy` waits for a task without a health check. */
 const stayUpMs = 1000;
-/** From this many crashes on, a task that is up may only be on its way to the next one. */
+/** After this many crashes, a running task may be about to crash too, so it has to stay up for longer. */
 const loopCrashes = 2;
 
 /**
- * Why a version has failed, judging by its crashes and its present instances. Marathon's own result isn't enough: it
- * reports success as soon as tasks without a health check have started.
- * @param entries those of the app
- * @param change the version's deployment, if the version is being replaced; then it also counts that it never came up
+ * Returns why a version of an app has failed, judging by its crashes and its current instances, or undefined if it
+ * hasn't. The deployment's result isn't enough: it succeeds as soon as tasks without a health check have started.
+ * @param entries the app's entries in the activity log
+ * @param change the version's deployment, given if the version is being replaced; never coming up is a failure then
  */
 export function failureOf(
   marathon: Marathon,
@@ -30,7 +30,7 @@ export function failureOf(
   const longest = Math.max(0, ...crashes.map(({ upMs }) => upMs));
   const isLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= loopCrashes;
   const neededMs = isLoop ? Math.min(provenMs, Math.max(stayUpMs, 2 * longest)) : stayUpMs;
-  // A rollback gives its own, later version to the instances that it keeps. They say nothing about this one.
+  // A rollback gives its own, later version to the instances that it keeps, so they say nothing about this version.
   const instances = instancesOf(marathon, spec.id).filter(
     ({ appVersion }) => appVersion >= version && appVersion <= spec.version,
   );
@@ -44,7 +44,10 @@ export function failureOf(
   return waits && isRefused ? 'no node could run it' : undefined;
 }
 
-/** The uptime that this leader has seen. A task may have ended at any time while no Marathon led or its node was away. */
+/**
+ * Returns the uptime that this leader has observed. Time without a leader or with an unreachable agent doesn't count,
+ * because the task may have ended at any point of it.
+ */
 export function observedUpMs(marathon: Marathon, spec: RunSpec, instance: Instance): number {
   const now = marathon.sources.now();
   const awayMs = instance.unreachableSince === undefined ? 0 : now - Date.parse(instance.unreachableSince);

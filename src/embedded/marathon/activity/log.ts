@@ -8,9 +8,12 @@ import {
 import { isWithin } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 
-/** The entries of the record, and their limits. */
+/**
+ * The activity log in memory: a bounded history of deployments, crashes, failed health checks, lost nodes and leader
+ * changes. It is devcluster's own addition to Marathon. recorder.ts fills it, and store.ts saves it.
+ */
 export interface ActivityLog {
-  /** By app, oldest first; those of the cluster are at `/`. */
+  /** The entries of each app, oldest first. Entries about the whole cluster are under `/`. */
   readonly entries: Map<PathId, ActivityEntry[]>;
   /** Milliseconds since 1970. */
   readonly now: () => number;
@@ -21,13 +24,15 @@ export interface ActivityLog {
 }
 
 export const activityLimits = {
-  /** For the changes of an app, and separately for what happened to its tasks. */
+  /** This limit applies twice: to an app's changes, and to its tasks' crashes and failed checks. */
   perApp: 50,
   removedApps: 100,
   total: 2000,
 };
 
-/** Longer than Marathon's longest launch delay by default, so that a crash loop stays one entry. */
+/**
+ * Repeats within this time share one entry. It exceeds the default maximum launch delay, so a crash loop is one entry.
+ */
 const foldWithinMs = 15 * 60_000;
 
 export function createLog(stored: readonly ActivityEntry[], given: Pick<ActivityLog, 'now' | 'onChange'>): ActivityLog {
@@ -54,7 +59,7 @@ export function add<T extends ActivityContent>(log: ActivityLog, content: T, at 
   return entry;
 }
 
-/** Adds something that happened to a task, or counts it in the entry of the same thing. */
+/** Adds a crash or a failed health check, or increases the count of a recent entry with the same message. */
 export function addRepeat(log: ActivityLog, content: Once<CrashActivity> | Once<HealthActivity>): void {
   const at = timeOf(log);
   const same = entriesOf(log, content.app)
@@ -75,7 +80,7 @@ export function addRepeat(log: ActivityLog, content: Once<CrashActivity> | Once<
 
 type Once<T> = Omit<T, 'count' | 'firstAt'>;
 
-/** Call it after changing an entry. */
+/** Gives a modified entry a new revision, and has it saved. */
 export function touch(log: ActivityLog, entry: ActivityEntry): void {
   entry.revision = nextRevision(log);
   log.onChange(appOfEntry(entry));
@@ -85,7 +90,7 @@ export function clear(log: ActivityLog, group: PathId): void {
   for (const app of [...log.entries.keys()]) if (isWithin(app, group)) put(log, app, []);
 }
 
-/** Removed apps go first, then the oldest entries of the apps that have the most. */
+/** Enforces the limits. Removed apps are evicted first, then the oldest entries of the apps that have the most. */
 function evict(log: ActivityLog): void {
   const lastOf = (entries: ActivityEntry[]) => entries.at(-1)!;
   const removed = [...log.entries].filter(([, entries]) => lastOf(entries).type === 'removal');
@@ -105,7 +110,10 @@ function put(log: ActivityLog, app: PathId, entries: ActivityEntry[]): void {
   log.onChange(app);
 }
 
-/** It follows the time, so that it also grows after a leader whose last entries were cleared or not stored. */
+/**
+ * Revisions follow the clock, so that they keep growing even if the previous leader's last entries were cleared or
+ * never stored.
+ */
 function nextRevision(log: ActivityLog): number {
   log.revision = Math.max(log.revision + 1, Math.floor(log.now()));
   return log.revision;

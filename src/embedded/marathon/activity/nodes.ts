@@ -1,28 +1,34 @@
 import { type ActivityLog, add } from './log.ts';
 
-/** Mesos tells frameworks only the id of a lost agent, and nothing about its return; its list of agents says more. */
+/**
+ * Records in the activity log when nodes are lost and when they return. Mesos tells a framework only the id of a lost
+ * agent, and nothing about its return, so offers and the master's list of agents are used too.
+ */
 
 export interface KnownNode {
   agentId: string;
   /** The agent's `host:port`. */
   address: string;
-  /** Since when it is lost, in milliseconds since 1970. */
+  /** When the node was lost, in milliseconds since 1970. */
   lostAt?: number;
 }
 
-/** By name. */
+/** The known nodes by name. */
 export type KnownNodes = Map<string, KnownNode>;
 
 /** The parts of a master's `/slaves` that are read. */
 export interface AgentList {
   slaves: { id: string; pid: string; hostname: string; active: boolean; attributes?: { node?: unknown } }[];
-  /** Those for which a new leader still waits. */
+  /** The agents that a newly elected master still expects to reregister. */
   recovered_slaves?: { id: string }[];
 }
 
 const mostNodes = 200;
 
-/** @returns whether that is news */
+/**
+ * Notes that a node is present, and adds an entry if it was lost.
+ * @returns whether the known nodes need saving
+ */
 export function recordPresent(log: ActivityLog, nodes: KnownNodes, name: string, node: KnownNode): boolean {
   const known = nodes.get(name);
   if (known?.lostAt !== undefined) add(log, { type: 'node-back', node: name });
@@ -51,7 +57,7 @@ export function recordAgents(log: ActivityLog, nodes: KnownNodes, list: AgentLis
   return (isComplete && recordLost(log, nodes, (id) => !listed.has(id))) || news.includes(true);
 }
 
-/** When to look for lost nodes again: the longer they are away, the less often. Undefined if none is lost. */
+/** Returns the delay until the next poll for lost nodes, which grows with their absence. Undefined if none is lost. */
 export function nextLookMs(nodes: KnownNodes, now: number): number | undefined {
   const away = [...nodes.values()].flatMap(({ lostAt }) => (lostAt === undefined ? [] : now - lostAt));
   return away.length > 0 ? Math.min(60_000, Math.max(2000, Math.min(...away) / 10)) : undefined;

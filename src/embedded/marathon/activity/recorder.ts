@@ -37,17 +37,17 @@ import { type ActivityLog, add, clear, createLog, entriesOf, touch } from './log
 import { type AgentList, type KnownNodes, nextLookMs, recordAgents, recordLost, recordPresent } from './nodes.ts';
 import { type StoredActivity, saveActivity } from './store.ts';
 
-/** Keeps the record of what happened while this Marathon leads. It only observes: scheduling never waits for it. */
+/** Fills and saves the activity log while this Marathon leads. It only observes: scheduling never waits for it. */
 export interface Recorder {
   onChange(plan: DeploymentPlan, change: Change): void;
   onEvent(event: EventContent): void;
   onMesosEvent(event: SchedulerEvent): void;
-  /** Brings the record up to date, and hands it to the writer. */
+  /** Brings the entries that the query selects up to date, and passes the changes to the writer. */
   update(query: ActivityQuery): Promise<void>;
   read(query: ActivityQuery): ActivityEntry[];
-  /** Hands the removal to the writer at once. */
+  /** Removes the entries of a group or an app, and passes that to the writer at once. */
   clear(group: PathId): void;
-  /** Hands what is unsaved to the writer, and stops. */
+  /** Passes the unsaved entries to the writer, and stops recording. */
   close(): void;
 }
 
@@ -55,8 +55,9 @@ interface RecorderOptions {
   stored: StoredActivity;
   writer: Pick<StateWriter, 'put' | 'remove'>;
   marathon: () => Marathon;
-  /** `host:port` of this Marathon, and of the master that it is subscribed with. */
+  /** `host:port` of this Marathon. */
   address: string;
+  /** Returns `host:port` of the master that Marathon is subscribed to. */
   master: () => string | undefined;
   /** The real time, which tests don't advance. */
   clock: Clock;
@@ -68,7 +69,7 @@ interface State extends RecorderOptions {
   readonly activity: ActivityLog;
   readonly nodes: KnownNodes;
   readonly unsaved: Set<PathId>;
-  /** Apps with a crash whose last line wasn't requested yet. */
+  /** The apps with a crashed task whose last line of output hasn't been fetched yet. */
   readonly crashed: Set<PathId>;
   readonly timers: { save?: Cancel | undefined; look?: Cancel | undefined };
   readonly closed: AbortController;
@@ -76,7 +77,7 @@ interface State extends RecorderOptions {
   readonly look: () => Promise<void>;
   /** Monotonic milliseconds. */
   subscribedAt: number;
-  /** The last task that was stopped with its node. Marathon's event, which follows at once, lacks that reason. */
+  /** The last task that Mesos reported as drained. Marathon's own event, which follows at once, lacks that reason. */
   drainedTaskId?: string;
 }
 
@@ -138,7 +139,7 @@ export function createRecorder(options: RecorderOptions): Recorder {
   };
 }
 
-/** The next leader can't tell how long the present tasks have run. */
+/** Marks the versions that have run long enough, because the next leader only counts uptime that it has observed. */
 function recordUptimes({ activity, marathon }: State): void {
   for (const instance of marathon().instances.values()) {
     const spec = definitionOf(marathon(), instance);
@@ -158,7 +159,7 @@ function takeEvent(state: State, event: EventContent): void {
     recordDeploymentEnd(activity, event);
 }
 
-/** If the agent's address isn't known, Marathon's own view counts. */
+/** Queries the instance's agent for whether the task runs. If the agent's address is unknown, it is assumed to run. */
 async function isRunningOnAgent(state: State, instance: Instance): Promise<boolean> {
   const agent = [...state.nodes.values()].find(({ agentId }) => agentId === instance.placement?.agentId);
   if (!agent) return true;
@@ -203,7 +204,7 @@ async function lookAtAgents(state: State): Promise<void> {
   const earlyMs = subscribedAt + registerMs - clock.monotonic();
   const { revision } = activity;
   const list = await getJson<AgentList>(state, `http://${master}/slaves`);
-  // A list from before the loss of a node would bring that back.
+  // A list that was requested before a node was lost would wrongly report the node as back.
   const isStale = entriesOf(activity, '/').some((entry) => entry.revision > revision);
   if (list && !isStale && recordAgents(activity, nodes, list, earlyMs <= 0)) saveSoon(state, '/');
   lookAfter(state, earlyMs > 0 ? Math.min(earlyMs, registerMs) : nextLookMs(nodes, activity.now()));
@@ -214,10 +215,14 @@ function saveSoon(state: State, app: PathId): void {
   if (!state.closed.signal.aborted) state.timers.save ??= state.clock.after(saveAfterMs, state.save);
 }
 
-/** Only agents know the values of secrets, so they choose the line and remove them. */
+/**
+ * Fetches the last line of output of each recently crashed task, and saves the log. The agent chooses and redacts the
+ * line, because only agents know the values of secrets.
+ */
 async function addLinesAndSave(state: State): Promise<void> {
   const { activity, nodes, crashed, timers } = state;
-  // A timer that fired during each slow run would prolong the saving, and its readers' wait, for ever.
+  // Block new timers during this run. If each slow run triggered another, saving would never end, and neither would the
+  // requests that wait for it.
   timers.save?.();
   timers.save = () => {};
   const crashes = [...crashed].flatMap((app) => entriesOf(activity, app).filter((entry) => entry.type === 'crash'));
@@ -252,7 +257,7 @@ function write({ unsaved, writer, activity, nodes, closed, log }: State): void {
   unsaved.clear();
 }
 
-/** Undefined if there is no such answer in time; an upstream agent doesn't know the request for a line. */
+/** Returns undefined unless status 200 arrives in time. For example, upstream agents have no route for last lines. */
 async function getJson<T>({ network, clock, closed }: State, url: string): Promise<T | undefined> {
   try {
     const timeoutMs = requestTimeoutMs + clock.patience();

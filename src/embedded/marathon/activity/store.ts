@@ -7,7 +7,10 @@ import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
 import { readDocument } from '../store/tree.ts';
 import type { KnownNode, KnownNodes } from './nodes.ts';
 
-/** The record has a folder of its own beside Marathon's other documents. Earlier releases and backups ignore it. */
+/**
+ * The activity log's folder in ZooKeeper, with one document for each app and one for the cluster. Backups and earlier
+ * releases ignore it.
+ */
 const folder = 'activity';
 
 interface Document {
@@ -25,7 +28,7 @@ export interface StoredActivity {
 
 export const noActivity = (): StoredActivity => ({ entries: [], nodes: new Map(), paths: [] });
 
-/** Invalid documents are skipped, and overwritten later. */
+/** Loads the activity log. Invalid documents are skipped, and overwritten later. */
 export async function loadActivity(reader: StateReader): Promise<StoredActivity> {
   const [exists, names] = await Promise.all([reader.data(folder), reader.children(folder)]);
   if (!exists) return noActivity();

@@ -1,6 +1,10 @@
 import type { AgendaTask, Marathon } from './state.ts';
 
-/** @param ms from now */
+/**
+ * Schedules a task to run in `ms` milliseconds. The core's timers are a list sorted by time; loop.ts sets one real
+ * timer for the first of them.
+ * @param ms from now
+ */
 export function schedule(marathon: Marathon, ms: number, task: AgendaTask): void {
   const { agenda } = marathon;
   const at = marathon.sources.monotonic() + Math.max(0, ms);

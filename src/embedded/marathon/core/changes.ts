@@ -14,26 +14,29 @@ import { instancesOf, putInstance } from './instances.ts';
 import { definitionOf, replaceRoot, type SpecChanges } from './specs.ts';
 import type { Marathon } from './state.ts';
 
-/** Changes of the tree of groups. Each becomes a deployment. */
+/**
+ * Turns a requested change of the tree of groups, apps and pods into a deployment: the change is planned, checked
+ * against the running deployments, and stored. The deployment begins once ZooKeeper has it.
+ */
 
 export interface Change {
   /** The app or group that was changed, for the events. */
   readonly id: PathId;
-  /** Computes the wanted tree; its versions and service ports are assigned later. */
+  /** Computes the desired tree. Versions and service ports are assigned afterwards. */
   readonly apply: (root: Group, now: Timestamp) => Result<Group> | InParts<Result<Group>>;
   /** Cancels running deployments that lock the same apps. */
   readonly force?: boolean;
-  /** Whether it restores earlier definitions, for the record of what happened. */
+  /** Whether the change restores earlier definitions. Only the activity log uses this. */
   readonly isRollback?: boolean;
-  /** Likewise for a rollback that leaves the app's files as they are. */
+  /** Whether the change is a rollback that leaves the app's files as they are. Only the activity log uses this. */
   readonly isDefinitionRollback?: boolean;
   /** The value of `purposeParameter` in the request. */
   readonly purpose?: string | null;
-  /** Instances to end when scaling, by app. */
+  /** The ids of the instances that scaling down must kill, by app (upstream's `sentencedToDeath`). */
   readonly sentenced?: Readonly<Record<PathId, readonly string[]>>;
 }
 
-/** A version later than every version of the tree so far. */
+/** Returns a version that is later than every version of the tree so far, even if the clock was set back. */
 export function nextVersion({ root, sources }: Marathon): Timestamp {
   return new Date(Math.max(sources.now(), Date.parse(root.version) + 1)).toISOString();
 }
@@ -66,7 +69,8 @@ function refused(problem: Problem): { readonly ok: false; readonly problem: Prob
 }
 
 /**
- * Makes the change; its deployment begins once it is stored. Until this generator ends, no other change may begin.
+ * Plans and commits a change; its deployment begins once it is stored. The generator yields to let the event loop run,
+ * and no other change may start before it returns.
  * @throws DocumentTooLarge
  */
 export function* makeChange(marathon: Marathon, change: Change): InParts<Result<DeploymentPlan>> {
@@ -99,7 +103,7 @@ function* prepare(marathon: Marathon, change: Change): InParts<Result<Deployment
     marathon.effects.publish({ eventType: 'deployment_failed', id, plan: planJson(planned.value), reason });
     return refused(locked);
   }
-  // A change that can't be stored must be refused before anything is changed.
+  // Encode the documents now, so that a change that is too large to store fails before the state is modified.
   yield* marathon.effects.store.prepare(planned.value);
   return planned;
 }
@@ -118,11 +122,14 @@ function accept(marathon: Marathon, { id, purpose, sentenced = {} }: Change, pla
   marathon.afterStore.push({ do: 'begin deployment', id: plan.id, groupId: parentOf(id), version: plan.version });
 }
 
-/** Gives the new version to the running instances that have its definition already, so that they aren't replaced. */
+/**
+ * Gives the new version to running instances that already have the same definition, so that a rollback doesn't replace
+ * them.
+ */
 function adoptInstances(marathon: Marathon, spec: RunSpec): void {
   for (const instance of instancesOf(marathon, spec.id)) {
     const launched = definitionOf(marathon, instance);
-    // `definitionOf` falls back to the current definition if it doesn't know the instance's own.
+    // `runSpecOf` returns the current definition if the instance's own is unknown, which proves nothing.
     const isSame = launched !== undefined && launched !== spec && !isUpgrade(launched, spec);
     if (isSame && instance.goal === 'Running' && instance.condition === 'Running')
       putInstance(marathon, { ...instance, appVersion: spec.version });

@@ -5,7 +5,7 @@ import { schedule } from './agenda.ts';
 import { reconsiderDemand } from './demand.ts';
 import type { Delay, Marathon } from './state.ts';
 
-/** The launch delays of apps whose tasks fail. */
+/** Tracks the launch delays of apps whose tasks keep ending. model/backoff.ts computes their length. */
 
 /** Updates the launch delay when an instance changes to `condition`. */
 export function noteCondition(marathon: Marathon, spec: RunSpec, condition: Condition): void {
@@ -32,7 +32,7 @@ export function endDelay(marathon: Marathon, key: string, delay: Delay): void {
   reconsiderDemand(marathon, true);
 }
 
-/** Until when launching is delayed, in milliseconds since 1970; undefined: it isn't. */
+/** Returns when the app's launch delay ends, in milliseconds since 1970, or undefined if the app may launch now. */
 export function delayedUntil(marathon: Marathon, spec: RunSpec): number | undefined {
   const delay = marathon.delays.get(delayKey(spec));
   if (!delay || delay.passed || isDelayOver(delay.delay, marathon.sources.now())) return undefined;

@@ -2,15 +2,24 @@ import { isActive, isReleasable } from '../model/instance.ts';
 import { schedule } from './agenda.ts';
 import type { InstanceChange, Marathon } from './state.ts';
 
-/** Requests offers from the master for the roles that have something to launch or to release. */
+/**
+ * Controls the flow of offers from the master. Offers are revived for the roles that have an instance to launch or a
+ * reservation to release, and suppressed for all other roles.
+ */
 
-/** @param more whether refused offers may be useful now */
+/**
+ * Notes that other roles may need offers now. The master is told after the pending work is done.
+ * @param more whether offers that were declined earlier may be useful now
+ */
 export function reconsiderDemand(marathon: Marathon, more: boolean): void {
   if (more) marathon.pending.demand = 'more';
   else if (marathon.pending.demand === 'same') marathon.pending.demand = 'other';
 }
 
-/** Tells the master what has changed. @param roles the roles that need offers now */
+/**
+ * Suppresses the roles that need no more offers and revives the others, at most once in `--min_revive_offers_interval`.
+ * @param roles the roles that need offers now
+ */
 export function updateDemand(marathon: Marathon, roles: ReadonlySet<string>, more: boolean): void {
   const { demand } = marathon;
   const before = demand.wanted;
@@ -40,7 +49,7 @@ export function reviveOffers(marathon: Marathon): void {
   marathon.effects.call({ type: 'REVIVE', revive: { roles } });
 }
 
-/** Called after a subscription, which began with some roles suppressed: requests offers for those needed by now. */
+/** Revives the roles that were suppressed in the subscription, but have come to need offers since it was sent. */
 export function reviveWantedRoles(marathon: Marathon): void {
   const { demand } = marathon;
   demand.toRevive.clear();
@@ -48,10 +57,11 @@ export function reviveWantedRoles(marathon: Marathon): void {
   if (demand.toRevive.size > 0) reviveOffers(marathon);
 }
 
+/** Requests offers again if the change of an instance has freed resources, or has left a reservation to use or release. */
 export function followDemand(marathon: Marathon, { before, after }: InstanceChange): void {
-  // A waiting instance may need the resources that it frees.
+  // A queued instance may fit into the resources that this instance has freed.
   const makesRoom = marathon.queue.size > 0 && before && isActive(before) && !(after && isActive(after));
-  // Its reserved resources must be offered before they can be released, or used for its next task.
+  // Reserved resources must be offered before they can be released or used for the instance's next task.
   const isReserved = after?.condition === 'Scheduled' && after.reservation !== before?.reservation;
   if (makesRoom || isReserved || (after && isReleasable(after))) reconsiderDemand(marathon, true);
   else if (before && isReleasable(before)) reconsiderDemand(marathon, false);

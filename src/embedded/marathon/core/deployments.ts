@@ -9,9 +9,12 @@ import { readinessResults, unwatchReadiness, watchReadiness } from './readiness.
 import { forgetOldSpecs } from './specs.ts';
 import type { Deployment, Marathon, OpenAction } from './state.ts';
 
-/** Deployments run in parallel, since no two of them change the same app. */
+/**
+ * Runs deployments step by step. A deployment locks the apps that it changes, so several can run in parallel.
+ * model/rolling.ts decides which instances to kill and to start; this file carries the decisions out.
+ */
 
-/** How many instances one decision ends at most; the next decision follows at once. */
+/** One decision kills at most this many instances. The next decision follows at once. */
 const portion = 100;
 
 /**
@@ -62,7 +65,7 @@ function beginStep(marathon: Marathon, deployment: Deployment, first: number): v
   end(marathon, deployment, undefined);
 }
 
-/** Makes the next decision of the deployment that changes the app. */
+/** Kills and starts instances of an app as its deployment requires, and begins the next step when all apps are done. */
 export function decide(marathon: Marathon, appId: PathId): void {
   const deployment = marathon.locks.get(appId);
   const open = deployment?.progress?.open.get(appId);
@@ -70,7 +73,8 @@ export function decide(marathon: Marathon, appId: PathId): void {
   const { kill, start, done } = decisionOf(marathon, open);
   const { action, app } = open.action;
   const stops = action === 'StopApplication';
-  if (kill.length > 0) (stops ? decommission : retire)(marathon, kill.slice(0, portion));
+  const endInstances = stops ? decommission : retire;
+  if (kill.length > 0) endInstances(marathon, kill.slice(0, portion));
   startInstances(marathon, app, start);
   if (!done) return;
   if (stops) forgetApp(marathon, app);
@@ -106,7 +110,7 @@ function forgetApp(marathon: Marathon, spec: RunSpec): void {
   if (marathon.failures.delete(spec.id)) marathon.effects.store.removeFailure(spec.id);
 }
 
-/** Cancels them without undoing what they have done. */
+/** Cancels deployments without undoing what they have done. */
 export function cancelDeployments(marathon: Marathon, deployments: Iterable<Deployment>, reason: string): void {
   for (const deployment of deployments) {
     for (const id of deployment.progress?.open.keys() ?? []) unwatchReadiness(marathon, id);
@@ -114,7 +118,7 @@ export function cancelDeployments(marathon: Marathon, deployments: Iterable<Depl
   }
 }
 
-/** @param failure why it was cancelled; undefined when it succeeded */
+/** @param failure why the deployment was cancelled; undefined if it succeeded */
 function end(marathon: Marathon, deployment: Deployment, failure: string | undefined): void {
   const { plan, json, apps } = deployment;
   const { effects } = marathon;

@@ -7,10 +7,13 @@ import type { Marathon } from './state.ts';
 
 /** Marathon as a framework of Mesos: its subscription, and the reconciliation of tasks. */
 
-/** How long it may take until the master knows of a launch. */
+/** How long a launch may take to reach the master. */
 const launchMs = 10_000;
 
-/** The contents of a subscription, or of an update of it. Roles that need no offers are suppressed from the start. */
+/**
+ * Builds the payload of SUBSCRIBE and UPDATE_FRAMEWORK, and records its roles in the state. Roles that need no offers
+ * are suppressed from the start.
+ */
 export function describeFramework(marathon: Marathon): { framework_info: FrameworkInfo; suppressed_roles: string[] } {
   const { options, framework, demand } = marathon;
   const roles = new Set([options.mesosRole]);
@@ -55,8 +58,8 @@ export function subscribed(marathon: Marathon, id: string, master: MasterInfo | 
   if (isNew) effects.publish({ eventType: 'scheduler_registered_event', frameworkId: id, master: hostname });
   else effects.publish({ eventType: 'scheduler_reregistered_event', master: hostname });
   reviveWantedRoles(marathon);
-  // Reconcile at once, since updates were missed. But a master that was just elected may not know all agents yet, and
-  // call their tasks unknown: it gets the delay of the first reconciliation.
+  // Status updates may have been missed, so reconcile at once. A newly elected master may not know all agents yet and
+  // would report their tasks as unknown, so in that case wait for the initial reconciliation delay.
   reconcileAfter(marathon, isSameMaster ? 0 : marathon.options.reconciliationInitialMs);
   repeatKills(marathon);
 }
@@ -72,9 +75,12 @@ export function reconcileAfter(marathon: Marathon, ms: number): void {
   schedule(marathon, ms, { do: 'reconcile' });
 }
 
-/** Asks the master for the tasks that are known here, then for all that it knows. */
+/**
+ * Requests the status of every task that Marathon knows (explicit reconciliation), and then of every task that the
+ * master knows (implicit reconciliation).
+ */
 export function reconcile(marathon: Marathon): void {
-  // It was postponed.
+  // A later call of `scheduleReconciliation` has superseded this timer.
   if (marathon.framework.reconcileAt > marathon.sources.monotonic()) return;
   const tasks = [];
   for (const instance of marathon.instances.values()) {
@@ -89,8 +95,8 @@ export function reconcile(marathon: Marathon): void {
 }
 
 /**
- * Reconciles at once if a lost agent's tasks are still taken for running: a master that was elected after the loss never
- * knew them, and can't report them by itself.
+ * Reconciles at once if Marathon still believes that tasks run on the lost agent. A master that was elected after the
+ * loss never knew those tasks, so it can't report them on its own.
  */
 export function agentLost(marathon: Marathon, agentId: string): void {
   const isUnreported = (instance: Instance) =>
@@ -98,7 +104,7 @@ export function agentLost(marathon: Marathon, agentId: string): void {
   if ([...marathon.instances.values()].some(isUnreported)) reconcileAfter(marathon, 0);
 }
 
-/** Whether the master may not know of the launch yet; it would report the task as lost. */
+/** Whether the launch may not have reached the master yet. Reconciling it now would report the task as lost. */
 function isUnderWay({ framework, sources }: Marathon, instance: Instance): boolean {
   const since = Date.parse(instance.since);
   return (

@@ -12,18 +12,22 @@ import { killInstance } from './kills.ts';
 import { definitionOf } from './specs.ts';
 import { type HealthCheckTask, type HealthWatch, type InstanceChange, type Marathon, timestamp } from './state.ts';
 
-/** Health checks of running tasks: those that Marathon runs, and the results of those that Mesos runs. */
+/**
+ * Tracks the health of running tasks. Marathon runs HTTP, HTTPS and TCP checks itself; the results of the other checks
+ * come from Mesos in status updates.
+ */
 
-/** The longest wait before the first probe in the original. */
+/** Upstream Marathon waits at most this long before a task's first probe. */
 const firstProbeMs = 5000;
-/** Instances that have run for longer were taken over from another leader. */
+/** A task that is older than this when its watch begins was taken over from another leader. */
 const freshMs = 1000;
 
-/** The results so far, in the order of the app's checks. */
+/** Returns an instance's results so far, in the order of the app's checks. */
 export function healthOf(marathon: Marathon, instanceId: string): readonly Health[] {
   return marathon.health.get(instanceId)?.results.filter((result) => result !== undefined) ?? [];
 }
 
+/** Starts the health checks of a task that has begun to run, and stops those of a task that has ended. */
 export function followHealth(marathon: Marathon, { before, after }: InstanceChange): void {
   const id = (after ?? before)!.id;
   const taskId = marathon.health.get(id)?.taskId;
@@ -50,10 +54,10 @@ function watchHealth(marathon: Marathon, instance: Instance): HealthWatch | unde
     if (!isMarathonCheck(check)) continue;
     const interval = check.intervalSeconds * 1000;
     const first = Math.min(interval, firstProbeMs);
-    // Until the first success or the end of the grace period, failures don't count and the user waits for the first
-    // success. So it is probed sooner and more often than the interval says.
+    // During the grace period failures don't count, and the user is waiting for the first success. So a new task is
+    // probed sooner and more often than the interval says.
     const isEager = age <= freshMs && check.gracePeriodSeconds > 0;
-    // Taken over from another leader: nothing is known yet, but the probes are spread over time.
+    // A new leader knows nothing about its tasks' health yet, so it probes them soon, but not all at the same moment.
     const spread = age > freshMs ? sources.random() * Math.min(interval, 1000) : first;
     schedule(marathon, isEager ? Math.min(firstPauseMs, first) : spread, {
       do: 'check health',
@@ -65,14 +69,14 @@ function watchHealth(marathon: Marathon, instance: Instance): HealthWatch | unde
   return watch;
 }
 
-/** The result of a check that Mesos runs, from the instance's stored state. */
+/** Derives the result of a check that Mesos runs from the instance's stored state. */
 function inherited(marathon: Marathon, { id, healthy }: Instance): Health | undefined {
   if (healthy === undefined) return undefined;
   const health = firstHealth(id);
   return healthy ? afterSuccess(health, timestamp(marathon)) : afterFailure(health, timestamp(marathon), '');
 }
 
-/** The instance, if the task that is being watched is still running. */
+/** Returns the instance if the watched task is still running. */
 function watched(marathon: Marathon, { instanceId, taskId }: HealthWatch): Instance | undefined {
   const instance = marathon.instances.get(instanceId);
   return instance?.condition === 'Running' && instance.task?.id === taskId ? instance : undefined;
@@ -88,9 +92,9 @@ export function checkHealth(marathon: Marathon, task: HealthCheckTask): void {
     checkLater(marathon, task, false);
     return;
   }
-  const scheme = check.protocol === 'TCP' ? 'tcp' : check.protocol === 'HTTPS' ? 'https' : 'http';
+  const httpScheme = check.protocol === 'HTTPS' ? 'https' : 'http';
   marathon.effects.probe({
-    url: probeUrl(scheme, target, check.protocol === 'TCP' ? undefined : check.path),
+    url: check.protocol === 'TCP' ? probeUrl('tcp', target) : probeUrl(httpScheme, target, check.path),
     timeoutMs: check.timeoutSeconds * 1000,
     bodyBytes: 0,
     for: task,
@@ -104,7 +108,7 @@ export function judgeHealth(marathon: Marathon, task: HealthCheckTask, answer: P
   const instance = watched(marathon, watch);
   const ignored = answer.answered ? answer.status < 200 && check.ignoreHttp1xx : answer.unsent;
   const good = answer.answered && answer.status >= 200 && answer.status < 400;
-  if (instance && good) setHealthy(marathon, instance, judge(marathon, instance, watch, task.check, undefined));
+  if (instance && good) setHealthy(marathon, instance, judge(marathon, instance, task, undefined));
   else if (instance && !ignored && !isForgiven(marathon, task))
     fail(marathon, instance, task, answer.answered ? `HTTP status ${answer.status}` : answer.cause);
   checkLater(marathon, task, instance !== undefined && good);
@@ -125,15 +129,15 @@ function checkLater(marathon: Marathon, task: HealthCheckTask, succeeded: boolea
   schedule(marathon, isEager ? next : interval, { ...task, eagerMs: isEager ? next : undefined });
 }
 
-/** Kills a task that has failed too often, so that it is replaced. */
+/** Records a failed check. A task that has failed too often in a row is killed, so that it is replaced. */
 function fail(marathon: Marathon, instance: Instance, { watch, check: index }: HealthCheckTask, cause: string): void {
   const check: AppHealthCheck = watch.app.healthChecks[index]!;
   const { effects } = marathon;
   const { appId, id } = instance;
-  // The original has the instance's id in this field.
+  // Upstream Marathon also puts the instance's id into `taskId`.
   effects.publish({ eventType: 'failed_health_check_event', appId, taskId: id, healthCheck: check });
   const before = watch.results[index]?.consecutiveFailures ?? 0;
-  setHealthy(marathon, instance, judge(marathon, instance, watch, index, cause));
+  setHealthy(marathon, instance, judge(marathon, instance, { watch, check: index }, cause));
   if (check.maxConsecutiveFailures === 0 || before < check.maxConsecutiveFailures) return;
   effects.log.info('ending an unhealthy task', { instance: id, cause });
   const slaveId = instance.placement?.agentId;
@@ -156,15 +160,14 @@ function fail(marathon: Marathon, instance: Instance, { watch, check: index }: H
 }
 
 /**
- * Records a result, and publishes what it changes.
+ * Records the result of one check, and publishes an event if it differs from the previous one.
  * @param failure undefined when the check succeeded
  * @returns whether the instance is healthy by all of its checks; undefined when that isn't known yet
  */
 function judge(
   marathon: Marathon,
   instance: Instance,
-  { results }: HealthWatch,
-  index: number,
+  { watch: { results }, check: index }: Pick<HealthCheckTask, 'watch' | 'check'>,
   failure: string | undefined,
 ): boolean | undefined {
   const { id, appId, appVersion } = instance;
@@ -188,11 +191,14 @@ function setHealthy(marathon: Marathon, instance: Instance, healthy: boolean | u
   if (healthy !== undefined && instance.healthy !== healthy) putInstance(marathon, { ...instance, healthy });
 }
 
-/** Takes the result of a check that Mesos runs. @returns whether the instance is healthy by all of its checks */
+/**
+ * Records the result of a check that Mesos runs.
+ * @returns whether the instance is healthy by all of its checks
+ */
 export function judgeForMesos(marathon: Marathon, instance: Instance, healthy: boolean, message = ''): boolean {
   const existing = marathon.health.get(instance.id);
   const watch = existing ?? (instance.condition === 'Running' ? watchHealth(marathon, instance) : undefined);
   const index = watch?.app.healthChecks.findIndex((check) => !isMarathonCheck(check)) ?? -1;
   if (!watch || index < 0) return healthy;
-  return judge(marathon, instance, watch, index, healthy ? undefined : message) ?? healthy;
+  return judge(marathon, instance, { watch, check: index }, healthy ? undefined : message) ?? healthy;
 }

@@ -14,7 +14,10 @@ import { takeStatus } from './statuses.ts';
 import { refillTokens } from './tokens.ts';
 import { endOverdue, expunge, giveUp, scaleAll } from './upkeep.ts';
 
-/** All inputs except API requests: the master's events, timers, answers to probes, and completed writes. */
+/**
+ * Dispatches the core's inputs, except for API requests: the master's events, timers, results of probes, and completed
+ * writes to ZooKeeper.
+ */
 
 export function takeEvent(marathon: Marathon, event: SchedulerEvent): void {
   const { effects } = marathon;
@@ -45,7 +48,7 @@ export function takeEvent(marathon: Marathon, event: SchedulerEvent): void {
   }
 }
 
-/** Runs everything that is due. */
+/** Runs the tasks of all timers that are due. */
 export function wake(marathon: Marathon): void {
   const { agenda, sources } = marathon;
   while (agenda[0] && agenda[0].at <= sources.monotonic()) perform(marathon, agenda.shift()!.task);
@@ -89,13 +92,12 @@ function perform(marathon: Marathon, task: AgendaTask): void {
   }
 }
 
-/** Takes the answer to a probe. */
 export function answered(marathon: Marathon, { for: task }: Probe, answer: ProbeAnswer): void {
   if (task.do === 'check health') judgeHealth(marathon, task, answer);
   else judgeReadiness(marathon, task, answer);
 }
 
-/** Takes that all changes before the first `count` entries of `afterStore` are stored. */
+/** Runs the first `count` actions of `afterStore`. Call it when the changes that preceded them are stored. */
 export function stored(marathon: Marathon, count: number): void {
   for (const next of marathon.afterStore.splice(0, count)) goOn(marathon, next);
 }

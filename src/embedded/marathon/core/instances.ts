@@ -5,14 +5,16 @@ import type { RunSpec } from '../model/run-spec.ts';
 import { dequeue, enqueue, waitingOf } from './queue.ts';
 import { type Marathon, timestamp } from './state.ts';
 
+/** Adds, updates and expunges instances, and keeps the store, the indexes and the launch queue consistent with them. */
+
 /** The instances of one app, in order of creation. */
 export function instancesOf(marathon: Marathon, appId: PathId): readonly Instance[] {
   return [...(marathon.instancesByApp.get(appId)?.values() ?? [])];
 }
 
 /**
- * Adds or replaces an instance, stores it and publishes the change. What depends on it is updated when the input is
- * settled.
+ * Adds or replaces an instance, stores it and publishes the change. Whatever depends on the instance is updated later,
+ * as pending work.
  */
 export function putInstance(marathon: Marathon, instance: Instance): void {
   const before = marathon.instances.get(instance.id);
@@ -22,7 +24,7 @@ export function putInstance(marathon: Marathon, instance: Instance): void {
   takeIn(marathon, instance);
 }
 
-/** The same for an instance that is stored already. */
+/** Adds an instance that is already stored to the state's indexes and the launch queue, and notes the change. */
 export function takeIn(marathon: Marathon, instance: Instance): void {
   const before = marathon.instances.get(instance.id);
   marathon.instances.set(instance.id, instance);
@@ -36,6 +38,7 @@ export function takeIn(marathon: Marathon, instance: Instance): void {
   marathon.pending.changes.push({ before, after: instance });
 }
 
+/** Removes an instance from the state and the store. */
 export function forgetInstance(marathon: Marathon, id: string): void {
   const before = marathon.instances.get(id);
   if (!before) return;
@@ -53,12 +56,12 @@ function waits(instance: Instance): boolean {
   return instance.condition === 'Scheduled' && instance.goal === 'Running';
 }
 
-/** How many new instances of an app wait for an offer at most. Each takes memory, a stored document and an event. */
+/** The launch queue holds at most this many new instances of an app. Each costs memory, a document and an event. */
 const mostWaiting = 100;
 
 /**
- * Schedules new instances. Stopped instances with data are used first. Those beyond `mostWaiting` are only counted, as
- * the app's backlog, and scheduled when others have been launched.
+ * Queues `count` instances for launch, reusing stopped instances with persistent volumes first. Instances beyond
+ * `maxQueuedPerApp` are only counted, in the app's backlog, and are queued when others have been launched.
  */
 export function startInstances(marathon: Marathon, spec: RunSpec, count: number): void {
   marathon.backlog.delete(spec.id);
@@ -69,7 +72,7 @@ export function startInstances(marathon: Marathon, spec: RunSpec, count: number)
     .slice(0, count);
   for (const instance of resting)
     putInstance(marathon, { ...rescheduled(instance), goal: 'Running', appVersion: spec.version, since });
-  // Those with a reservation wait for one agent, and must not keep others from the rest.
+  // An instance with a reservation waits for one particular agent, so it must not use up the queue's capacity.
   const waiting = [...waitingOf(marathon, spec.id)].filter((id) => !marathon.instances.get(id)?.reservation);
   const missing = count - resting.length;
   const room = Math.max(0, mostWaiting - waiting.length);
@@ -86,12 +89,12 @@ export function startInstances(marathon: Marathon, spec: RunSpec, count: number)
     });
 }
 
-/** Schedules the instance's next launch. */
+/** Puts the instance back into the launch queue. */
 export function reschedule(marathon: Marathon, instance: Instance): void {
   putInstance(marathon, { ...rescheduled(instance), since: timestamp(marathon) });
 }
 
-/** Publishes the change of an instance. Removing one publishes nothing: its last condition already was. */
+/** Publishes the change of an instance. Expunging needs no event, since the last condition was already published. */
 function announce({ effects }: Marathon, before: Instance | undefined, after: Instance): void {
   const about = { instanceId: after.id, runSpecId: after.appId, runSpecVersion: after.appVersion };
   if (before?.condition !== after.condition || before.goal !== after.goal)

@@ -12,17 +12,24 @@ import { schedule } from './agenda.ts';
 import { forgetInstance, putInstance, reschedule } from './instances.ts';
 import { type InstanceChange, type Kill, type Marathon, timestamp } from './state.ts';
 
-/** Ends the tasks of instances for good, and releases what was reserved for them. */
+/**
+ * Stops, decommissions and kills instances. At most `--kill_chunk_size` kills are in flight at a time, and each is
+ * repeated until Mesos reports that the tasks have ended.
+ */
+
+/** Kills the instances' tasks for good. Their reservations and persistent volumes are released afterwards. */
 export function decommission(marathon: Marathon, instanceIds: readonly string[]): void {
   endInstances(marathon, instanceIds, () => 'Decommissioned');
 }
 
-/** Ends surplus or outdated instances. Those with data are only stopped, and may be started again. */
+/**
+ * Ends surplus or outdated instances. An instance with a reservation is only stopped, so that it can be started again.
+ */
 export function retire(marathon: Marathon, instanceIds: readonly string[]): void {
   endInstances(marathon, instanceIds, ({ reservation }) => (reservation ? 'Stopped' : 'Decommissioned'));
 }
 
-/** Kills tasks on request; they are replaced, in new instances if these are wiped. */
+/** Kills tasks at a user's request. Each is relaunched in the same instance or, with `wipe`, in a new one. */
 export function replaceTasks(marathon: Marathon, victims: readonly Instance[], wipe: boolean): void {
   if (wipe)
     decommission(
@@ -48,12 +55,12 @@ function endInstances(marathon: Marathon, ids: readonly string[], goalOf: (insta
   }
 }
 
-/** Whether a task has been launched with its volumes. */
+/** Whether the instance has persistent volumes that a task was launched with. */
 function hasData(instance: Instance): instance is Instance & Required<Pick<Instance, 'reservation'>> {
   return instance.reservation !== undefined && instance.reservation.askedAt === undefined;
 }
 
-/** By app. */
+/** Counts the instances' used persistent volumes, by app. */
 function countVolumes(instances: readonly Instance[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { appId, reservation } of instances.filter(hasData))
@@ -62,24 +69,27 @@ function countVolumes(instances: readonly Instance[]): Map<string, number> {
 }
 
 /**
- * Kills the instance's tasks. One that is unreachable or has no tasks is forgotten at once, unless it keeps data: what is
- * reserved for it is released when its agent offers that again.
+ * Kills the instance's tasks. An instance that is unreachable or has no task is expunged at once, unless it has a
+ * reservation, which can only be released when its agent offers it again.
  */
 export function killInstance(marathon: Marathon, id: string): void {
   const instance = marathon.instances.get(id);
   if (!instance) return;
-  const launch = launchOf(instance);
-  // It isn't known when its agent comes back. If it does, a stopped instance is killed, and so is a task without one.
   if (isAway(instance)) {
+    // The agent may never return, so don't wait for a kill. If it returns, its task is killed then: either the
+    // instance has the goal Stopped, or the task belongs to no instance any more.
     if (!instance.reservation || instance.goal === 'Decommissioned') putAway(marathon, instance);
+    return;
   }
-  // The master doesn't know of this launch yet, so it is cancelled.
-  else if (launch === undefined || holdsNothing(instance) || marathon.unsent.delete(launch))
+  const launch = launchOf(instance);
+  // A launch that hasn't been sent to the master is cancelled by removing it from the unsent ones.
+  if (launch === undefined || holdsNothing(instance) || marathon.unsent.delete(launch)) {
     putAway(marathon, instance);
-  else if (!marathon.kills.has(id)) {
-    marathon.toKill.add(id);
-    killNext(marathon);
+    return;
   }
+  if (marathon.kills.has(id)) return;
+  marathon.toKill.add(id);
+  killNext(marathon);
 }
 
 /** Kills a task that belongs to no instance. */
@@ -90,7 +100,7 @@ export function killTask(marathon: Marathon, taskId: string, agentId: string | u
   });
 }
 
-/** Stops or forgets an instance that has no task to kill. */
+/** Expunges an instance without sending a kill. One with a reservation is kept, and rescheduled or marked as killed. */
 function putAway(marathon: Marathon, instance: Instance): void {
   if (!instance.reservation) forgetInstance(marathon, instance.id);
   else if (instance.goal === 'Running') reschedule(marathon, instance);
@@ -107,7 +117,7 @@ function killNext(marathon: Marathon): void {
   }
 }
 
-/** Kills are repeated until the tasks have ended. */
+/** Sends a KILL for each task of the instance, and repeats that until the tasks have ended. */
 function sendKill(marathon: Marathon, instance: Instance): void {
   const launch = launchOf(instance);
   if (launch === undefined) return;
@@ -128,6 +138,7 @@ export function repeatKills(marathon: Marathon): void {
   for (const [instanceId, kill] of [...marathon.kills]) repeatKill(marathon, instanceId, kill);
 }
 
+/** Forgets the kill of an instance whose task has ended or been replaced, and sends the next queued kills. */
 export function followKill(marathon: Marathon, { before, after }: InstanceChange): void {
   if (!before) return;
   if (!after || isTerminalCondition(after.condition)) marathon.toKill.delete(before.id);

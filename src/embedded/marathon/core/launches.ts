@@ -8,14 +8,14 @@ import { definitionOf } from './specs.ts';
 import { type Marathon, type OfferUse, type OpenOffer, timestamp } from './state.ts';
 
 /**
- * Accepts a matched offer for the uses that are still wanted. Its instances have been stored by now: a task must be
- * known before it runs.
+ * Sends the ACCEPT for a matched offer, leaving out the uses that were cancelled meanwhile. This runs only after the
+ * offer's instances are stored, because the next leader must know of every task that may run.
  */
 export function useMatchedOffer(marathon: Marathon, open: OpenOffer): void {
   const uses = open.uses.filter((use) => stands(marathon, use));
   const offer_ids = [open.offer.id];
   if (uses.length === 0) {
-    // What it was cancelled for may need the same resources at once.
+    // Set no filter, since the change that cancelled the uses may need the same resources at once.
     marathon.effects.call({ type: 'DECLINE', decline: { offer_ids, filters: { refuse_seconds: 0 } } });
     return;
   }
@@ -24,7 +24,7 @@ export function useMatchedOffer(marathon: Marathon, open: OpenOffer): void {
     marathon.counters.launched++;
     const instance = marathon.instances.get(use.instanceId);
     const spec = instance && definitionOf(marathon, instance);
-    // The delay counts from here, so that all instances that waited for it are launched together.
+    // The launch delay restarts here and not at the match, so that all instances that waited for it launch together.
     if (spec) noteCondition(marathon, spec, 'Provisioned');
   }
   marathon.underWay.set(open.offer.id.value, uses);
@@ -32,7 +32,7 @@ export function useMatchedOffer(marathon: Marathon, open: OpenOffer): void {
   marathon.effects.call({ type: 'ACCEPT', accept: { offer_ids, operations, filters: { refuse_seconds: 0 } } });
 }
 
-/** Whether the purpose for which the offer was matched still holds. */
+/** Returns whether the use of an offer is still needed. A launch is also removed from the unsent ones. */
 function stands(marathon: Marathon, use: OfferUse): boolean {
   const instance = marathon.instances.get(use.instanceId);
   switch (use.for) {
@@ -52,7 +52,7 @@ function together(operations: readonly OfferOperation[]): OfferOperation[] {
   return tasks.length > 0 ? [{ type: 'LAUNCH', launch: { task_infos: tasks } }, ...others] : others;
 }
 
-/** Takes the master's answer to an ACCEPT, or that there was none. */
+/** Expunges released instances if the master took the ACCEPT, and reverts the offer's uses if it certainly didn't. */
 export function offerUsed(marathon: Marathon, offerId: string, outcome: CallOutcome): void {
   const uses = marathon.underWay.get(offerId) ?? [];
   marathon.underWay.delete(offerId);
@@ -63,18 +63,21 @@ export function offerUsed(marathon: Marathon, offerId: string, outcome: CallOutc
     return;
   }
   marathon.effects.log.warn('accepting an offer failed', { offer: offerId, instances: uses.length, outcome });
-  // Without an answer the outcome is unknown; reconciliation after the next subscription will show it.
+  // The master didn't respond. The reconciliation after the next subscription will show what happened.
   if (outcome === 'unknown') return;
   for (const use of uses) takeBack(marathon, use, outcome === 'unsent' ? undefined : outcome.refused);
 }
 
-/** A pod's volumes belong to its executor, so they may be offered later than the resources of its tasks. */
+/**
+ * Whether nothing stays reserved after this release. A pod's volumes belong to its executor, so they may be offered
+ * later than the resources of its tasks.
+ */
 function isLastRelease(marathon: Marathon, { instanceId, operations }: OfferUse): boolean {
   const reservation = marathon.instances.get(instanceId)?.reservation;
   return !reservation?.removal || operations.some(({ type }) => type === 'DESTROY');
 }
 
-/** @param refused why the master refused it; undefined when the call never reached the master */
+/** @param refused why the master rejected the ACCEPT; undefined if the call never reached the master */
 function takeBack(marathon: Marathon, use: OfferUse, refused: string | undefined): void {
   const instance = marathon.instances.get(use.instanceId);
   if (!instance || use.for === 'release') return;

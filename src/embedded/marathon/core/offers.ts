@@ -18,14 +18,17 @@ import { definitionOf, enforcesRole } from './specs.ts';
 import { type Marathon, type OpenOffer, timestamp } from './state.ts';
 import { takeToken } from './tokens.ts';
 
-/** Uses offers to launch waiting instances, and to release resources that aren't needed any more. */
+/**
+ * Matches offers from Mesos with the launch queue. An offer is used to launch instances, to reserve resources for
+ * persistent volumes, or to release obsolete reservations. launches.ts sends the ACCEPT once the match is stored.
+ */
 
 interface Candidate {
   readonly instance: Instance;
   readonly spec: RunSpec;
 }
 
-/** Takes new offers; they are matched in rounds, see {@link matchOffers}. */
+/** Uses each new offer that has obsolete reservations to release them, and keeps the others for {@link matchOffers}. */
 export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
   for (const offer of offers) {
     const open: OpenOffer = { offer, rest: offer, uses: [], tried: new Set() };
@@ -36,7 +39,8 @@ export function takeOffers(marathon: Marathon, offers: readonly Offer[]): void {
       noteTrashed(marathon, offer, [...releasable.keys()]);
       marathon.afterStore.push({ do: 'use offer', offer: open });
     } else if (marathon.trashed.get(offer.agent_id.value)?.some((id) => marathon.queue.has(id)))
-      // An app that comes back tries its former agent first, so that a restore needs no copy and keeps its address.
+      // An app whose data is in this agent's trash tries this agent first: a restore then needs no copy, and the app
+      // keeps its address.
       marathon.offers.unshift(open);
     else marathon.offers.push(open);
   }
@@ -49,7 +53,7 @@ function noteTrashed({ trashed, instances }: Marathon, { agent_id }: Offer, inst
   trashed.set(agent_id.value, [...(trashed.get(agent_id.value) ?? []), ...apps].slice(-maxTrashedApps));
 }
 
-/** What an agent keeps with the instance's volumes in its trash. */
+/** Builds the note that the agent keeps in its trash with the instance's destroyed volumes. */
 function removalOf(marathon: Marathon, instanceId: string): RemovalNote | undefined {
   const instance = marathon.instances.get(instanceId);
   const removal = instance?.reservation?.removal;
@@ -64,7 +68,7 @@ function isOver(marathon: Marathon, instanceId: string): boolean {
   return !instance || isReleasable(instance);
 }
 
-/** How many apps may refuse an offer in one round before the next offer is tried. */
+/** A round tries at most this many apps on one offer before it moves on to the next offer. */
 const triesARound = 20;
 
 /**
@@ -95,7 +99,7 @@ function closeOffers(marathon: Marathon): void {
   for (const offer of offers) if (offer.uses.length > 0) marathon.afterStore.push({ do: 'use offer', offer });
   const unused = offers.filter(({ uses }) => uses.length === 0).map(({ offer }) => offer.id);
   if (unused.length === 0) return;
-  // If only missing tokens prevent launches, the offers should come again soon.
+  // If launch tokens have run out, use the master's short default filter, so that the offers come again soon.
   const filters =
     tokens.left === 0 && queue.size > 0 ? {} : { filters: { refuse_seconds: options.declineOfferMs / 1000 } };
   marathon.effects.call({ type: 'DECLINE', decline: { offer_ids: unused, ...filters } });
@@ -135,8 +139,8 @@ function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
 }
 
 /**
- * The instance for which to match the offer, and the part of the offer to use. An instance with data can only use its
- * own reservations.
+ * Chooses the app's instance to match with the offer, and the pool of resources that it may use. An instance with a
+ * reservation can only use its own reserved resources.
  */
 function candidate(marathon: Marathon, appId: PathId, offer: Offer): (Candidate & { readonly pool: Pool }) | undefined {
   const first = nextOf(marathon, appId);
@@ -151,7 +155,7 @@ function candidate(marathon: Marathon, appId: PathId, offer: Offer): (Candidate 
   return unbound && { ...unbound, pool: { kind: 'reservable' } };
 }
 
-/** The instance to launch next; none during a launch delay. */
+/** Returns the oldest queued instance that `fits` and isn't held back by a launch delay. */
 function nextOf(
   marathon: Marathon,
   appId: PathId,
@@ -179,13 +183,13 @@ function makeReservation(marathon: Marathon, open: OpenOffer, { instance, spec }
   });
   open.uses.push({ for: 'reservation', instanceId: instance.id, operations });
   const reservation = { volumes, askedAt: timestamp(marathon) };
-  // It keeps waiting, for the offer that includes its volumes.
+  // The instance stays queued until an offer includes its new volumes.
   putInstance(marathon, { ...instance, role: spec.role, placement: match.placement, reservation });
 }
 
 function launch(marathon: Marathon, open: OpenOffer, { instance, spec }: Candidate, match: OfferMatch): void {
   const stagedAt = timestamp(marathon);
-  const { operation, ...tasks } = taskOf(marathon, open.offer, { instance, spec }, match, stagedAt);
+  const { operation, ...tasks } = taskOf(marathon, open.offer, { instance, spec, stagedAt }, match);
   const { healthy: _h, activeSince: _a, unreachableSince: _u, reservation, ...kept } = instance;
   const provisioned: Instance = {
     ...kept,
@@ -202,13 +206,12 @@ function launch(marathon: Marathon, open: OpenOffer, { instance, spec }: Candida
   putInstance(marathon, provisioned);
 }
 
-/** The instance's next task, and the operation that launches it. */
+/** Builds the instance's next task (for a pod, its tasks) and the operation that launches it. */
 function taskOf(
   marathon: Marathon,
   offer: Offer,
-  { instance, spec }: Candidate,
+  { instance, spec, stagedAt }: Candidate & { readonly stagedAt: string },
   match: OfferMatch,
-  stagedAt: string,
 ): Pick<Instance, 'task' | 'containers'> & { readonly operation: OfferOperation } {
   const { options, sources } = marathon;
   const context = { config: options, random: sources.random, enforceRole: enforcesRole(marathon, spec.id) };
@@ -250,7 +253,7 @@ export function wantedRoles(marathon: Marathon): Set<string> {
     }
     const unbound = nextOf(marathon, appId, ({ reservation }) => reservation === undefined);
     if (unbound) roles.add(unbound.spec.role);
-    // Its resources stay reserved for the role that it had then.
+    // A reservation belongs to the role that the app had when it was made.
     const bound = nextOf(marathon, appId, ({ reservation }) => reservation !== undefined);
     if (bound) roles.add(bound.instance.role);
   }

@@ -4,11 +4,11 @@ import type { Instance } from '../model/instance.ts';
 import { reconsiderDemand } from './demand.ts';
 import { type Marathon, timestamp } from './state.ts';
 
-/** The instances that wait for an offer. */
+/** The launch queue: the instances that wait for an offer, by app, with the statistics that GET /v2/queue shows. */
 
 const nobody: ReadonlySet<string> = new Set();
 
-/** Waiting instances of an app, oldest first. */
+/** Returns the ids of an app's queued instances, oldest first. */
 export function waitingOf(marathon: Marathon, appId: PathId): ReadonlySet<string> {
   return marathon.queue.get(appId)?.ids ?? nobody;
 }
@@ -36,7 +36,7 @@ export function noteOfferUsed(marathon: Marathon, appId: PathId): void {
   if (!waiting) return;
   waiting.record.processed++;
   waiting.record.lastUsedAt = timestamp(marathon);
-  // Move the app to the end of the queue.
+  // Move the app to the end of the queue, so that the apps take turns.
   marathon.queue.delete(appId);
   marathon.queue.set(appId, waiting);
 }

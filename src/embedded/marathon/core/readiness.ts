@@ -8,7 +8,7 @@ import { schedule } from './agenda.ts';
 import { instancesOf } from './instances.ts';
 import type { InstanceChange, Marathon, ReadinessCheckTask } from './state.ts';
 
-/** Readiness checks: they probe new instances while a deployment waits for these. */
+/** Runs readiness checks. An app's new instances are probed only while a deployment waits for them. */
 
 const keptBodyBytes = 10_000;
 
@@ -81,6 +81,7 @@ export function judgeReadiness(marathon: Marathon, task: ReadinessCheckTask, ans
   schedule(marathon, pause, { ...task, pauseMs: longerPause(pauseMs) });
 }
 
+/** Discards the readiness of a task that no longer runs, and starts probing a task that has begun to run. */
 export function followReadiness(marathon: Marathon, { before, after }: InstanceChange): void {
   if (before?.task && (after?.task?.id !== before.task.id || after.condition !== 'Running')) {
     marathon.ready.delete(before.id);

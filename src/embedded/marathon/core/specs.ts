@@ -7,7 +7,7 @@ import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 import type { Marathon } from './state.ts';
 
-/** The definitions of the current tree, and older ones with which instances still run. */
+/** Looks up run specs (definitions of apps and pods): the current ones, and older ones that instances still run. */
 
 export function appOf(marathon: Marathon, id: PathId): AppDefinition | undefined {
   const spec = marathon.specs.get(id);
@@ -21,7 +21,7 @@ export function podOf(marathon: Marathon, id: PathId): PodDefinition | undefined
 
 /** The differences between the apps and pods of two trees. */
 export interface SpecChanges {
-  /** New and changed ones. */
+  /** The apps and pods that are new or changed. */
   readonly changed: readonly RunSpec[];
   readonly removed: readonly RunSpec[];
 }
@@ -62,7 +62,7 @@ export function takeInOldSpecs(marathon: Marathon, specs: readonly RunSpec[]): v
   for (const spec of specs) marathon.oldSpecs.set(key(spec.id, spec.version), spec);
 }
 
-/** Forgets old definitions with which no instance runs any more. */
+/** Drops the old definitions that no instance uses any more. */
 export function forgetOldSpecs(marathon: Marathon): void {
   if (marathon.oldSpecs.size === 0) return;
   const used = new Set<string>();

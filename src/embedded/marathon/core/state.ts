@@ -22,9 +22,9 @@ import type { MarathonOptions } from '../options.ts';
 import type { StateChanges } from '../store/store.ts';
 
 /**
- * The whole state of a leading Marathon. The functions of this folder take it together with an input; `settle` then
- * updates everything that depends on the change. Fields marked as stored survive the leader; the rest is derived from
- * them.
+ * The whole state of a leading Marathon. Each function of this folder changes it in response to an input, and
+ * `processPendingWork` then updates whatever depends on the change. Fields marked as stored are in ZooKeeper and
+ * outlive the leader; the next leader rebuilds the others.
  */
 export interface Marathon {
   readonly options: MarathonOptions;
@@ -49,13 +49,13 @@ export interface Marathon {
   /** The deployment that currently changes an app. */
   readonly locks: Map<PathId, Deployment>;
 
-  /** Instances that wait for an offer, by app; the app at the front is next. */
+  /** The launch queue: the instances that wait for an offer, by app. The first app is matched next. */
   readonly queue: Map<PathId, Waiting>;
-  /** How many more instances of an app are to start than are scheduled, see `startInstances`. */
+  /** How many instances of an app still have to start but didn't fit into the launch queue. See `startInstances`. */
   readonly backlog: Map<PathId, number>;
-  /** By `delayKey`. */
+  /** The launch delays, by `delayKey`. */
   readonly delays: Map<string, Delay>;
-  /** Limits the number of simultaneous launches; tokens return over time and when tasks run. */
+  /** Launch tokens limit the rate of launches. They are refilled periodically, and one returns when a task runs. */
   readonly tokens: { left: number; refilling: boolean };
   /** Instances that have ended for good, whose resources are released when they are offered. */
   readonly releasable: Set<string>;
@@ -63,19 +63,19 @@ export interface Marathon {
   readonly trashed: Map<string, readonly PathId[]>;
   /** Offers that are being matched. */
   offers: OpenOffer[];
-  /** Launches that the master hasn't been sent yet, see `launchOf`. */
+  /** The ids of launches (see `launchOf`) that are matched but not yet sent to the master. */
   readonly unsent: Set<string>;
-  /** The uses of accepted offers for which the master hasn't answered yet, by offer id. */
+  /** The uses of each offer whose ACCEPT the master hasn't responded to yet, by offer id. */
   readonly underWay: Map<string, readonly OfferUse[]>;
   readonly demand: Demand;
 
   /** Kills that were sent, by instance id. */
   readonly kills: Map<string, Kill>;
-  /** Instances to kill once fewer kills are under way. */
+  /** The instances to kill as soon as fewer than `--kill_chunk_size` kills are in flight. */
   readonly toKill: Set<string>;
-  /** By instance id. */
+  /** The health checks of running tasks, by instance id. */
   readonly health: Map<string, HealthWatch>;
-  /** By app. */
+  /** The readiness checks that deployments wait for, by app. */
   readonly readiness: Map<PathId, ReadinessWatch>;
   /** Instances whose readiness check has succeeded. */
   readonly ready: Set<string>;
@@ -94,12 +94,12 @@ export interface Deployment {
   /** The plan as it appears in events. */
   readonly json: DeploymentPlanJson;
   readonly apps: readonly PathId[];
-  /** Undefined until its change is stored. */
+  /** Undefined until the deployment is stored and has begun. */
   progress: Progress | undefined;
 }
 
 interface Progress {
-  /** Counted from 1. */
+  /** The current step, counted from 1. */
   step: number;
   /** The actions of the step that aren't complete, by app. */
   readonly open: Map<PathId, OpenAction>;
@@ -107,7 +107,7 @@ interface Progress {
 
 export interface OpenAction {
   readonly action: PlanAction;
-  /** For restarts, from the first decision on. */
+  /** The limits of a rolling restart, which are computed at its first decision. */
   baseline: RestartBaseline | undefined;
 }
 
@@ -123,24 +123,24 @@ interface OfferRecord {
   unused: number;
   lastUnusedAt?: Timestamp;
   lastUsedAt?: Timestamp;
-  /** Refusals of all offers since the launch began, by the first reason. */
+  /** How many offers didn't match since the app entered the queue, by their first reason. */
   readonly refusals: Record<string, number>;
-  /** The last refused offer of each agent, by agent. */
+  /** The last offer that didn't match, by agent id. */
   readonly lastOffers: Map<string, UnusedOffer>;
 }
 
 export interface Delay {
   readonly delay: LaunchDelay;
-  /** Set by a timer, since the wall clock may be set back. */
+  /** Whether the delay has ended. A timer sets this, because the wall clock may be set back. */
   passed: boolean;
 }
 
 export interface OpenOffer {
   readonly offer: Offer;
-  /** What is left of it after the uses so far. */
+  /** What is left of the offer after the uses so far. */
   rest: Offer;
   readonly uses: OfferUse[];
-  /** Apps and pods that didn't fit into the rest, and so won't fit into less. */
+  /** The apps and pods that didn't fit into `rest`. It only shrinks, so they needn't be tried again. */
   readonly tried: Set<PathId>;
 }
 
@@ -152,11 +152,11 @@ export type OfferUse = { readonly operations: readonly OfferOperation[] } & (
   | { readonly for: 'release'; readonly instanceId: string }
 );
 
-/** The roles for which the master sends offers. */
+/** Which roles need offers, and what the master has been told about that. */
 interface Demand {
   wanted: ReadonlySet<string>;
   suppressed: ReadonlySet<string>;
-  /** Roles for which the master should offer again what was refused. */
+  /** The roles for the next REVIVE, which makes the master offer declined resources again. */
   readonly toRevive: Set<string>;
   /** Monotonic milliseconds. */
   lastRevive: number;
@@ -193,9 +193,9 @@ interface ReadinessWatch {
 interface Framework {
   /** Stored. */
   id: string | undefined;
-  /** The master it registered with last. Stored. */
+  /** The id of the master that Marathon last subscribed to. Stored. */
   masterId: string | undefined;
-  /** Milliseconds since 1970; undefined while it is not subscribed. */
+  /** Milliseconds since 1970; undefined while Marathon isn't subscribed. */
   subscribedAt: number | undefined;
   roles: readonly string[];
   /** When tasks are reconciled next; monotonic milliseconds. */
@@ -204,24 +204,24 @@ interface Framework {
 
 export interface InstanceChange {
   readonly before: Instance | undefined;
-  /** Undefined: forgotten. */
+  /** Undefined if the instance was expunged. */
   readonly after: Instance | undefined;
 }
 
-/** The consequences of the last input that haven't been handled yet. */
+/** The follow-up work that inputs have caused and that isn't done yet. */
 interface Pending {
   readonly changes: InstanceChange[];
   /** Apps whose deployment must decide again. */
   readonly decisions: Set<PathId>;
   /** Apps whose number of instances must be checked. */
   readonly scales: Set<PathId>;
-  /** `other`: different roles may need offers; `more`: refused offers may be useful, too. */
+  /** `other` means that different roles may need offers, and `more` that declined offers may be useful again too. */
   demand: 'same' | 'other' | 'more';
 }
 
 export type AfterStore =
   | { readonly do: 'use offer'; readonly offer: OpenOffer }
-  /** Mesos doesn't repeat a status once it is acknowledged. */
+  /** Mesos doesn't repeat an acknowledged status, so the status must be stored first. */
   | { readonly do: 'acknowledge'; readonly status: TaskStatus }
   | {
       readonly do: 'begin deployment';
@@ -231,7 +231,7 @@ export type AfterStore =
       readonly version: Timestamp;
     };
 
-/** An action at a certain time. Its target may be gone by then, so the action checks. */
+/** A task to run at a certain time. Timers are never cancelled, so each task checks that its target still exists. */
 interface Appointment {
   /** Monotonic milliseconds. */
   readonly at: number;
@@ -242,7 +242,7 @@ export type AgendaTask =
   | { readonly do: 'refill tokens' | 'revive offers' | 'reconcile' | 'scale' | 'end overdue' | 'expunge' }
   | { readonly do: 'end delay'; readonly key: string; readonly delay: Delay }
   | { readonly do: 'repeat kill'; readonly instanceId: string; readonly kill: Kill }
-  /** `since`: when it became unreachable. */
+  /** Marks an instance as inactive if it has been unreachable ever `since`. */
   | { readonly do: 'give up'; readonly instanceId: string; readonly since: Timestamp }
   | HealthCheckTask
   | ReadinessCheckTask;
@@ -252,7 +252,7 @@ export interface HealthCheckTask {
   readonly watch: HealthWatch;
   /** Index of the check. */
   readonly check: number;
-  /** The pause before this probe while none has succeeded yet and failures don't count; it grows. */
+  /** The growing interval between a new task's early probes. Undefined once the check's own interval applies. */
   readonly eagerMs: number | undefined;
 }
 
@@ -261,7 +261,7 @@ export interface ReadinessCheckTask {
   readonly watch: ReadinessWatch;
   readonly instanceId: string;
   readonly taskId: string;
-  /** The pause before the next probe while nothing listens; it grows. */
+  /** The growing interval between probes while the task doesn't listen yet. */
   readonly pauseMs: number;
 }
 
@@ -281,7 +281,7 @@ export interface Effects {
   call(call: SchedulerCall): void;
   readonly store: StateChanges;
   publish(event: EventContent): void;
-  /** The answer is passed to `answered`. */
+  /** Probes a task. The result is passed to `handleProbeResult`. */
   probe(probe: Probe): void;
   readonly log: Logger;
 }
@@ -295,7 +295,7 @@ interface Sources {
   random(): number;
 }
 
-/** The time in the format of the API and the store. */
+/** Returns the current time in the format of the API and the store. */
 export function timestamp(marathon: Marathon): Timestamp {
   return new Date(marathon.sources.now()).toISOString();
 }

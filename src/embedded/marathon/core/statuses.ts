@@ -1,4 +1,3 @@
-import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import { isTerminal, type TaskStatus } from '../../../protocols/mesos/types.ts';
 import { parseTaskId } from '../model/ids.ts';
 import {
@@ -19,16 +18,18 @@ import { killTask } from './kills.ts';
 import { definitionOf } from './specs.ts';
 import { type Marathon, timestamp } from './state.ts';
 
-/** Updates an instance by a status from Mesos. */
+/**
+ * Applies a task's status update from Mesos to its instance. If the instance has ended, it is relaunched or expunged.
+ */
 export function takeStatus(marathon: Marathon, status: TaskStatus): void {
-  // Acknowledge only what is stored.
+  // Mesos repeats a status until it is acknowledged, so acknowledge it only after its effects are stored.
   if (status.uuid !== undefined) marathon.afterStore.push({ do: 'acknowledge', status });
   const taskId = status.task_id.value;
   const parsed = parseTaskId(taskId);
   const instance = parsed && marathon.instances.get(parsed.instanceId);
   const task = instance && tasksOf(instance).find(({ id }) => id === taskId);
   if (!instance || !task || holdsNothing(instance)) takeStray(marathon, status);
-  // The final status of a pod's container stays as it was; reconciliation repeats it with less detail.
+  // A pod's container keeps its first terminal status, because reconciliation repeats it with less detail.
   else if (!instance.containers || !task.status || !isTerminalCondition(conditionOf(task.status)))
     updateTask(marathon, instance, task, status);
 }
@@ -36,14 +37,15 @@ export function takeStatus(marathon: Marathon, status: TaskStatus): void {
 function updateTask(marathon: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): void {
   const spec = definitionOf(marathon, instance);
   const updated = updatedTask(marathon, instance, task, status);
-  const after = updatedInstance(marathon, instance, updated, status, spec);
+  const after = updatedInstance(marathon, instance, updated, status);
+  // Retries and reconciliation repeat statuses, which must not cause events or writes again.
   const repeated =
     after.condition === instance.condition &&
     task.status?.state === status.state &&
     (status.healthy === undefined || status.healthy === (after.containers ? task.status.healthy : instance.healthy));
-  // A launch that never got through isn't the app's fault.
+  // A launch that never reached the master isn't the app's fault, so it causes no launch delay.
   const neverLaunched = instance.condition === 'Provisioned' && status.reason === 'REASON_RECONCILIATION';
-  // Ending with its node isn't the app's fault.
+  // A task that ends because its agent is drained isn't the app's fault either.
   if (spec && isDraining(status)) resetDelay(marathon, spec);
   else if (spec && after.condition !== instance.condition && !neverLaunched)
     noteCondition(marathon, spec, after.condition);
@@ -83,7 +85,7 @@ function updatedTask(marathon: Marathon, instance: Instance, task: InstanceTask,
   return {
     ...task,
     ...(startedAt ? { startedAt } : {}),
-    // Reconciliation repeats a status without the details from the executor.
+    // A container keeps its last known health, which a status from reconciliation may lack.
     status: instance.containers && healthy !== undefined ? { ...status, healthy } : status,
     ipAddresses: addresses.length > 0 ? addresses : task.ipAddresses,
   };
@@ -93,13 +95,8 @@ function timeOf(marathon: Marathon, { timestamp: seconds }: TaskStatus): string 
   return seconds === undefined ? timestamp(marathon) : new Date(Math.round(seconds * 1000)).toISOString();
 }
 
-function updatedInstance(
-  marathon: Marathon,
-  instance: Instance,
-  task: InstanceTask,
-  status: TaskStatus,
-  spec: RunSpec | undefined,
-): Instance {
+function updatedInstance(marathon: Marathon, instance: Instance, task: InstanceTask, status: TaskStatus): Instance {
+  const spec = definitionOf(marathon, instance);
   const now = timestamp(marathon);
   const containers = instance.containers?.map((one) => (one.id === task.id ? { ...one, ...task } : one));
   let condition = containers ? conditionOfTasks(containers) : conditionOf(status);
@@ -107,11 +104,7 @@ function updatedInstance(
   const isGivenUp = strategy !== undefined && strategy !== 'disabled' && strategy.inactiveAfterSeconds <= 0;
   if (condition === 'Unreachable' && (instance.condition === 'UnreachableInactive' || isGivenUp))
     condition = 'UnreachableInactive';
-  const healthy = containers
-    ? spec && isPod(spec)
-      ? healthOfContainers(spec, containers)
-      : undefined
-    : (status.healthy ?? instance.healthy);
+  const healthy = containers ? healthOfContainers(spec, containers) : (status.healthy ?? instance.healthy);
   const { unreachableSince, ...kept } = instance;
   const after: Instance = {
     ...kept,
@@ -128,9 +121,11 @@ function updatedInstance(
 }
 
 /**
- * The health of a pod's containers that have a health check and haven't ended; undefined while any result is missing.
+ * Combines the health of a pod's containers that have a health check and haven't ended. The result is undefined while
+ * none is unhealthy and a result is missing.
  */
-function healthOfContainers(pod: PodDefinition, tasks: NonNullable<Instance['containers']>): boolean | undefined {
+function healthOfContainers(pod: RunSpec | undefined, tasks: NonNullable<Instance['containers']>): boolean | undefined {
+  if (!pod || !isPod(pod)) return undefined;
   const checked = new Set(pod.containers.flatMap(({ name, healthCheck }) => (healthCheck ? [name] : [])));
   const judged = tasks.filter(({ name, status }) => checked.has(name) && !(status && isTerminal(status.state)));
   if (judged.some(({ status }) => status?.healthy === false)) return false;
@@ -152,13 +147,13 @@ function publishStatus({ effects }: Marathon, instance: Instance, task: Instance
   });
 }
 
-/** Handles that all tasks of the instance have ended. */
+/** Relaunches or expunges an instance whose tasks have all ended. A stopped instance with a reservation is kept. */
 function takeEnd(marathon: Marathon, after: Instance, before: Instance, status: TaskStatus): void {
   if (after.goal !== 'Running' && after.reservation) return;
   const { reservation, placement: _p, ...free } = after;
-  // One that was given up as unreachable has a replacement already.
+  // An instance that was unreachable and inactive has already been replaced.
   if (after.goal !== 'Running' || before.condition === 'UnreachableInactive') forgetInstance(marathon, after.id);
-  // The agent is gone for good, and the data with it.
+  // The agent is gone for good, and its volumes with it, so the instance starts again without a reservation.
   else if (status.state === 'TASK_GONE_BY_OPERATOR' && reservation) reschedule(marathon, free);
   else reschedule(marathon, after);
 }

@@ -11,7 +11,8 @@ import type { Marathon } from './state.ts';
 import { overdueInitialMs } from './upkeep.ts';
 
 /**
- * The state of a newly elected leader, from what the last one stored: it continues deployments and unfinished kills.
+ * Builds a new leader's state from what the previous leader stored. It resumes unfinished kills and deployments, and
+ * starts the periodic tasks.
  */
 export function takeOver(given: Pick<Marathon, 'options' | 'effects' | 'sources'>, loaded: LoadedState): Marathon {
   const marathon = createMarathon(given, loaded);
@@ -24,7 +25,7 @@ export function takeOver(given: Pick<Marathon, 'options' | 'effects' | 'sources'
     else if (goal === 'Running' && isTerminalCondition(condition)) reschedule(marathon, instance);
   }
   for (const plan of loaded.deployments) {
-    // The last leader may have ended before it removed the deployments that this one replaced.
+    // The previous leader may have died before it removed the deployments that this plan superseded.
     cancelDeployments(marathon, addDeployment(marathon, plan), `superseded by deployment ${plan.id}`);
     beginDeployment(marathon, plan.id);
   }

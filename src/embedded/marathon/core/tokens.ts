@@ -2,7 +2,11 @@ import { schedule } from './agenda.ts';
 import { reconsiderDemand } from './demand.ts';
 import type { Marathon } from './state.ts';
 
-/** Takes a token for launching one task. @returns false when none is left */
+/**
+ * Takes the token that each launch needs. Tokens limit the rate of launches (`--launch_tokens`): they are refilled
+ * periodically, and one returns whenever a task starts running.
+ * @returns false if no token is left
+ */
 export function takeToken(marathon: Marathon): boolean {
   const { tokens } = marathon;
   if (tokens.left === 0) return false;

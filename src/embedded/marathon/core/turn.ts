@@ -12,38 +12,59 @@ import { giveTokenBack } from './tokens.ts';
 import { followUnreachable, scaleApp } from './upkeep.ts';
 
 /**
- * Updates everything that depends on an input's changes. Call it after every input.
- * @returns whether there is more to do than one turn of the event loop should take: call it again in the next one
+ * Every input (a request, an event from Mesos, a timer) changes the state and notes follow-up work in
+ * `marathon.pending`. This function does that work, which may add more, until none is left. Then it tells the master
+ * which roles need offers. Call it after every input.
+ * @returns true if it stopped early so as not to block the event loop: call it again in the next turn
  */
 export function settle(marathon: Marathon): boolean {
-  const { pending, sources, effects } = marathon;
-  for (const end = sources.monotonic() + turnMs; ; ) {
+  const { sources, effects } = marathon;
+  const deadline = sources.monotonic() + turnMs;
+  for (;;) {
     try {
-      if (!followNext(marathon)) break;
+      if (!processNextItem(marathon)) break;
     } catch (error) {
-      // An error in one place must not stop everything else.
+      // One failed item must not block the remaining work.
       effects.log.error('handling a change failed', { error: (error as Error)?.stack ?? messageOf(error) });
     }
-    if (sources.monotonic() > end) return true;
+    if (sources.monotonic() > deadline) return true;
   }
-  const { demand } = pending;
-  pending.demand = 'same';
-  if (demand !== 'same') updateDemand(marathon, wantedRoles(marathon), demand === 'more');
+  applyPendingDemand(marathon);
   return false;
 }
 
-/** @returns false when nothing is left to do */
-function followNext(marathon: Marathon): boolean {
+/**
+ * Processes the most urgent item of pending work. Offers come last, so that they are matched against an up-to-date
+ * launch queue.
+ * @returns false if nothing was pending
+ */
+function processNextItem(marathon: Marathon): boolean {
   const { changes, decisions, scales } = marathon.pending;
   const change = changes.shift();
-  const toDecide = change ? undefined : takeFirst(decisions);
-  const toScale = change || toDecide ? undefined : takeFirst(scales);
-  if (change) follow(marathon, change);
-  else if (toDecide !== undefined) decide(marathon, toDecide);
-  else if (toScale !== undefined) scaleApp(marathon, toScale);
-  else if (marathon.offers.length > 0) matchOffers(marathon);
-  else return false;
+  if (change) {
+    handleInstanceChange(marathon, change);
+    return true;
+  }
+  const deployingApp = takeFirst(decisions);
+  if (deployingApp !== undefined) {
+    decide(marathon, deployingApp);
+    return true;
+  }
+  const appToScale = takeFirst(scales);
+  if (appToScale !== undefined) {
+    scaleApp(marathon, appToScale);
+    return true;
+  }
+  if (marathon.offers.length === 0) return false;
+  matchOffers(marathon);
   return true;
+}
+
+/** Revives or suppresses offers, if the processed work may have changed which roles need them. */
+function applyPendingDemand(marathon: Marathon): void {
+  const { demand } = marathon.pending;
+  marathon.pending.demand = 'same';
+  if (demand !== 'same') updateDemand(marathon, wantedRoles(marathon), demand === 'more');
 }
 
 function takeFirst<T>(all: Set<T>): T | undefined {
@@ -52,16 +73,17 @@ function takeFirst<T>(all: Set<T>): T | undefined {
   return first;
 }
 
-/** Handles the consequences of a change of an instance. */
-function follow(marathon: Marathon, change: InstanceChange): void {
+/** Updates every part of the scheduler that depends on an instance which was added, changed or expunged. */
+function handleInstanceChange(marathon: Marathon, change: InstanceChange): void {
   const { before, after } = change;
-  // It was being killed when its agent was lost.
+  // The agent was lost during the kill and may never confirm it, so finish the decommissioning without the agent.
   if (after?.goal === 'Decommissioned' && isAway(after)) killInstance(marathon, after.id);
   if (after?.condition === 'Running' && before?.condition !== 'Running') giveTokenBack(marathon);
   followDemand(marathon, change);
   followKill(marathon, change);
   const { appId } = (after ?? before)!;
   marathon.pending.decisions.add(appId);
+  // The launch queue may have capacity now for instances in the app's backlog.
   if (marathon.backlog.has(appId)) marathon.pending.scales.add(appId);
   followReadiness(marathon, change);
   followHealth(marathon, change);

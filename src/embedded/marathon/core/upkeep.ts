@@ -7,12 +7,15 @@ import { decommission, killInstance, retire } from './kills.ts';
 import { definitionOf } from './specs.ts';
 import { type InstanceChange, type Marathon, timestamp } from './state.ts';
 
-/** Periodic tasks. */
+/**
+ * Maintenance outside of deployments: keeps apps at their number of instances, kills launches that are overdue, and
+ * replaces and expunges unreachable instances. Most of it runs periodically.
+ */
 
 export const overdueInitialMs = 30_000;
 const overdueMs = 5000;
 
-/** Scales the app to the wanted number of instances, unless a deployment does. */
+/** Scales the app to its configured number of instances, unless a deployment is changing it. */
 export function scaleApp(marathon: Marathon, appId: PathId): void {
   if (marathon.locks.has(appId)) return;
   const { log } = marathon.effects;
@@ -34,7 +37,7 @@ export function scaleApp(marathon: Marathon, appId: PathId): void {
     startInstances(marathon, spec, to - from - resumed);
   } else if (from > to) {
     log.info('scaling down', { app: appId, from, to });
-    const victims = selectVictims(wanted, to, [], spec.killSelection, spec.constraints);
+    const victims = selectVictims(wanted, to, [], spec);
     retire(
       marathon,
       victims.map(({ id }) => id),
@@ -43,9 +46,9 @@ export function scaleApp(marathon: Marathon, appId: PathId): void {
 }
 
 /**
- * Takes back that instances were stopped whose data is on an unreachable agent, since new ones would be without it.
- *
- * @returns how many, at most `count`
+ * Sets stopped instances whose volumes are on an unreachable agent back to the goal Running. They are preferred to new
+ * instances, which would start without the data.
+ * @returns how many instances were resumed, at most `count`
  */
 function resumeAway(marathon: Marathon, instances: readonly Instance[], count: number): number {
   const resumed = instances
@@ -60,7 +63,7 @@ export function scaleAll(marathon: Marathon): void {
   schedule(marathon, marathon.options.scaleAppsMs, { do: 'scale' });
 }
 
-/** Instances that take too long to start. */
+/** Returns the instances that have taken too long to start. */
 export function overdueInstances(marathon: Marathon): Instance[] {
   const { options, sources, instances } = marathon;
   return [...instances.values()].filter((instance) => {
@@ -77,7 +80,7 @@ export function endOverdue(marathon: Marathon): void {
     log.warn('ending an overdue task', { instance: id, condition });
     killInstance(marathon, id);
   }
-  // A reservation that never appeared in an offer wasn't made: another instance replaces this one.
+  // A reservation that never appeared in an offer has failed. Expunge its instance, so that a new one tries again.
   const before = marathon.sources.now() - marathon.options.taskReservationMs;
   for (const { id, condition, reservation } of [...marathon.instances.values()]) {
     if (!reservation?.askedAt || condition !== 'Scheduled' || Date.parse(reservation.askedAt) > before) continue;
@@ -87,7 +90,7 @@ export function endOverdue(marathon: Marathon): void {
   schedule(marathon, overdueMs, { do: 'end overdue' });
 }
 
-/** Forgets instances that have been unreachable for as long as their app configures. */
+/** Expunges the instances that have been unreachable for longer than their app's `expungeAfterSeconds`. */
 export function expunge(marathon: Marathon): void {
   const now = marathon.sources.now();
   for (const instance of [...marathon.instances.values()].filter(isAway)) {
@@ -101,7 +104,10 @@ export function expunge(marathon: Marathon): void {
   schedule(marathon, marathon.options.taskLostExpungeMs, { do: 'expunge' });
 }
 
-/** Schedules the replacement of an instance that became unreachable, and kills one that was stopped meanwhile. */
+/**
+ * Starts the `inactiveAfterSeconds` timer of an instance that became unreachable, kills a stopped instance that is
+ * reachable again, and has the app rescaled if it has lost or regained an instance.
+ */
 export function followUnreachable(marathon: Marathon, { before, after }: InstanceChange): void {
   const { pending, sources } = marathon;
   if (after?.condition === 'Unreachable' && before?.condition !== 'Unreachable') {
@@ -114,7 +120,7 @@ export function followUnreachable(marathon: Marathon, { before, after }: Instanc
         since,
       });
   }
-  // Kills of unreachable instances aren't sent.
+  // No kill was sent while the instance was unreachable, so send it now.
   if (before && after?.goal === 'Stopped' && isAway(before) && !isAway(after)) killInstance(marathon, after.id);
   const isLost = !after && before?.goal === 'Running';
   const isInactive = before && after?.condition === 'UnreachableInactive' && before.condition !== after.condition;
@@ -122,7 +128,10 @@ export function followUnreachable(marathon: Marathon, { before, after }: Instanc
   if (isLost || isInactive || isBack) pending.scales.add((after ?? before)!.appId);
 }
 
-/** Replaces an instance that is still unreachable. @param since when it became so */
+/**
+ * Marks an instance that is still unreachable as inactive, which causes its replacement.
+ * @param since when the instance became unreachable; a timer for an earlier outage is ignored
+ */
 export function giveUp(marathon: Marathon, instanceId: string, since: string): void {
   const instance = marathon.instances.get(instanceId);
   if (instance?.condition !== 'Unreachable' || (instance.unreachableSince ?? instance.since) !== since) return;

@@ -3,7 +3,7 @@ import { canonical } from '../../../protocols/marathon/definition/path-id.ts';
 import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
 import { type ApiContext, routes } from './context.ts';
 
-/** The record of what happened. The original has none, so it is outside of `/v2`. */
+/** The routes of the activity log. Upstream Marathon has no such log, so they are outside of `/v2`. */
 export function activityRoutes(context: ApiContext): Route[] {
   const path = new RegExp(`^${activityPath}$`);
   return routes(context, [
@@ -12,7 +12,7 @@ export function activityRoutes(context: ApiContext): Route[] {
   ]);
 }
 
-/** Entries are stored before they are shown, so that the next leader has them too. */
+/** Responds after the entries are stored, so that the next leader has every entry that a client has seen. */
 async function read(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
   const { activity, settleWrites } = context.scheduler();
   const [since, after] = [numberOf(request, 'since'), numberOf(request, 'after')];
@@ -23,7 +23,7 @@ async function read(context: ApiContext, request: HttpRequest): Promise<HttpAnsw
   return { status: 200, body };
 }
 
-/** Answers with the entries that it has removed, once the next leader won't have them either. */
+/** Responds with the removed entries after the removal is stored, so that the next leader won't have them either. */
 async function clear(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {
   const { activity, settleWrites } = context.scheduler();
   const app = appOf(request);

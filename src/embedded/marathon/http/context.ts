@@ -30,10 +30,10 @@ export interface ApiContext {
   clock: Clock;
 }
 
-/** Answers one method of one resource. */
+/** Handles one method of one resource. */
 type Endpoint = (context: ApiContext, request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>;
 
-/** Makes routes of rows with method, path and endpoint; the first match counts. */
+/** Turns rows of method, path and endpoint into routes. The first route that matches a request handles it. */
 export function routes(context: ApiContext, rows: [method: string, path: RegExp, answer: Endpoint][]): Route[] {
   return rows.map(([method, path, answer]) => ({ method, path, handler: (request) => answer(context, request) }));
 }
@@ -49,8 +49,8 @@ export function problemError(problem: Problem): HttpError {
 }
 
 /**
- * The error for a path that doesn't exist. The original includes an empty list of details, except for what a change
- * refers to.
+ * Builds the error for a resource that doesn't exist. Upstream Marathon adds an empty `details` list, except when a
+ * change refers to the resource; use `problemError` for those.
  */
 export function notFound({ status, body }: Problem): HttpError {
   return new HttpError(status, { ...body, details: [] });
@@ -64,7 +64,10 @@ export async function jsonBody(request: HttpRequest): Promise<unknown> {
   return valueOrThrow(await inTurns(parseJson(textOf(await request.body()))));
 }
 
-/** @throws HttpError 400 unless it is UTF-8; a byte order mark is skipped */
+/**
+ * Skips a byte order mark.
+ * @throws HttpError 400 if the body isn't valid UTF-8
+ */
 function textOf(body: Buffer): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(body);
@@ -73,7 +76,7 @@ function textOf(body: Buffer): string {
   }
 }
 
-/** A boolean query parameter; without a value it is true. */
+/** Reads a boolean query parameter. A parameter without a value is true. */
 export function flag(request: HttpRequest, name: string, fallback: boolean): boolean {
   const value = request.query.get(name);
   return value === null ? fallback : value === '' || value.toLowerCase() === 'true';
@@ -107,7 +110,7 @@ export function deploymentAnswer(plan: DeploymentPlan, status = 200, headers: Re
   return { status, headers: { 'Marathon-Deployment-Id': plan.id, ...headers }, body: deploymentResult(plan) };
 }
 
-/** The original's `Location` of a new resource, which has its path directly below the server. */
+/** Builds the `Location` of a new resource. As upstream, the id follows the host directly, without `/v2/apps`. */
 export function location(request: HttpRequest, id: PathId): string {
   return `http://${request.headers.host ?? 'localhost'}${id}`;
 }
@@ -126,20 +129,20 @@ export function existingGroup({ root }: Marathon, id: PathId, missing = notFound
   return group;
 }
 
-/** Apps as they appear in lists, with these embeds and those of the query. */
+/** Builds the JSON of apps, with the embeds in `always` and those that the query requests. */
 export function appInfos(
-  { clock }: ApiContext,
+  context: ApiContext,
   request: HttpRequest,
-  marathon: Marathon,
   apps: readonly AppDefinition[],
   always: readonly AppEmbed[],
 ) {
   const embeds = new Set([...appEmbeds(request.query.getAll('embed')), ...always]);
-  const now = clock.now();
+  const { marathon } = context.scheduler();
+  const now = context.clock.now();
   return apps.map((app) => appInfo(app, embeds, stateOf(marathon, app, now)));
 }
 
-/** An app's state, besides its definition. */
+/** Collects what the API shows about an app in addition to its definition. */
 export function stateOf(marathon: Marathon, app: AppDefinition, now: number): AppState {
   const lastTaskFailure = marathon.failures.get(app.id);
   const deployment = marathon.locks.get(app.id);
@@ -168,7 +171,7 @@ export function podStatusOf(marathon: Marathon, pod: PodDefinition, now: number,
   });
 }
 
-/** A version in the store's format; undefined for an invalid time. */
+/** Normalises a time to the format of stored versions. Returns undefined if the time is invalid. */
 export function timestampOf(text: string): Timestamp | undefined {
   const time = Date.parse(text);
   return Number.isNaN(time) ? undefined : new Date(time).toISOString();

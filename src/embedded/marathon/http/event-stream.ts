@@ -4,7 +4,10 @@ import { HttpError, type HttpRequest, handled } from '../../../support/http-serv
 import type { EventBus } from '../events.ts';
 
 export interface EventStreams {
-  /** Answers GET /v2/events. @throws HttpError 405 unless the client accepts text/event-stream */
+  /**
+   * Handles GET /v2/events.
+   * @throws HttpError 405 unless the client accepts text/event-stream
+   */
   attach(request: HttpRequest, response: ServerResponse): typeof handled;
   readonly count: number;
   /** Ends all streams, as when leadership is lost. */
@@ -13,7 +16,10 @@ export interface EventStreams {
 
 const keepAliveMs = 10_000;
 
-/** @param maxOutstanding a subscriber more than this many events behind is dropped */
+/**
+ * Streams the bus's events to HTTP clients as server-sent events.
+ * @param maxOutstanding a subscriber that is more than this many events behind is disconnected
+ */
 export function createEventStreams(bus: EventBus, clock: Clock, maxOutstanding: number): EventStreams {
   const streams = new Set<() => void>();
   return {
@@ -42,7 +48,7 @@ export function createEventStreams(bus: EventBus, clock: Clock, maxOutstanding: 
       };
       streams.add(close);
       response.once('close', close);
-      // The original sends a new subscriber its own arrival first.
+      // As upstream, a new subscriber's first event is its own arrival.
       bus.publish({ eventType: 'event_stream_attached', remoteAddress });
       return handled;
     },

@@ -63,7 +63,7 @@ function read(context: ApiContext, request: HttpRequest): HttpAnswer {
 function listApps(context: ApiContext, request: HttpRequest): HttpAnswer {
   const { marathon } = context.scheduler();
   const group = existingGroup(marathon, idOf(request));
-  return { status: 200, body: appInfos(context, request, marathon, transitiveApps(group), []) };
+  return { status: 200, body: appInfos(context, request, transitiveApps(group), []) };
 }
 
 async function listVersions(context: ApiContext, request: HttpRequest): Promise<HttpAnswer> {

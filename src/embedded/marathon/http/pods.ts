@@ -146,7 +146,7 @@ async function remove(context: ApiContext, request: HttpRequest): Promise<HttpAn
   };
 }
 
-/** Pods that a deployment is removing are still shown. */
+/** Finds the pods that a deployment is removing. They have left the tree, but still have a status. */
 function removing(marathon: Marathon): Map<PathId, PodDefinition> {
   const pods = new Map<PathId, PodDefinition>();
   for (const { plan } of marathon.deployments.values())
@@ -186,7 +186,7 @@ async function readVersion(context: ApiContext, request: HttpRequest): Promise<H
   return { status: 200, body: serialisePod(pod) };
 }
 
-/** Kills instances. They are replaced: by themselves, or by new ones if they are wiped. */
+/** Kills the instances' tasks. They are relaunched in the same instances or, with `wipe`, in new ones. */
 function kill({ marathon, act }: Scheduler, request: HttpRequest, id: PathId, ids: ReadonlySet<string>) {
   const pod = existingPod(marathon, id);
   const victims = instancesOf(marathon, id).filter((instance) => ids.has(instance.id));

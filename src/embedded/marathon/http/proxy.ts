@@ -29,21 +29,21 @@ export interface ProxyOptions {
   addressForClient: AddressForClient;
   readTimeoutMs: number;
   clock: Pick<Clock, 'monotonic' | 'patience'>;
-  /** How long a request waits for a leader; the original retries 11 times, 250 ms apart. */
+  /** How long a request waits for a leader. Upstream Marathon retries 11 times, 250 ms apart. */
   waitMs?: number;
 }
 
 const viaHeader = 'X-Marathon-Via';
-/** The leader got no request, or only one that can be repeated safely. */
+/** Forwarding failed, and may be retried: the leader didn't get the request, or the request is safe to repeat. */
 const nobodyThere = Symbol('nobody there');
 
 type Arguments = Parameters<HttpHandler>;
 type Answer = HttpAnswer | typeof handled;
 
 /**
- * Answers requests to an instance that doesn't lead with the leader's answer, on every path; only event streams are
- * redirected. While leadership changes, requests wait, since the known leader may be gone. The original refuses them.
- * @returns a filter that lets requests through (undefined) when this instance leads and is ready
+ * Proxies every request that reaches a non-leading Marathon to the leader; only event streams are redirected. If the
+ * known leader is gone, a request waits for the next one, whereas upstream Marathon rejects it.
+ * @returns a filter for requests, which returns undefined if this instance leads and should handle the request itself
  */
 export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) => Promise<Answer | undefined> {
   const { leadership, clock } = options;
@@ -65,6 +65,7 @@ export function createLeaderProxy(options: ProxyOptions): (...args: Arguments) =
   };
 }
 
+/** Forwards a request to `leader` (`host:port`), and streams the leader's response back to the client. */
 async function passOn(
   { self, network, readTimeoutMs, clock, addressForClient }: ProxyOptions,
   leader: string,
@@ -74,45 +75,56 @@ async function passOn(
     const address = addressForClient(leader, request.headers.host);
     return { status: 302, headers: { Location: `http://${address}${request.url}` } };
   }
-  const target = `http://${leader}${request.url}`;
   const via = `1.1 ${self}`;
-  const passed = header(request.headers['x-marathon-via']);
-  if (passed?.split(',').some((hop) => hop.trim() === via))
+  const earlierHops = header(request.headers['x-marathon-via'])?.split(',') ?? [];
+  if (earlierHops.some((hop) => hop.trim() === via))
     return { status: 502, body: { message: 'Detected proxying loop.' } };
 
-  const headers: Record<string, string> = {};
-  for (const [name, value] of Object.entries(request.headers))
-    if (value !== undefined && !dropped.has(name)) headers[name] = Array.isArray(value) ? value.join(', ') : value;
-  headers[viaHeader] = passed ? `${passed}, ${via}` : via;
-  const forwarded = header(request.headers['x-forwarded-for']);
-  headers['X-Forwarded-For'] = forwarded ? `${forwarded}, ${request.remoteAddress}` : request.remoteAddress;
+  const headers = buildForwardedHeaders(request, via);
   const body = await request.body();
   try {
-    const answer = await httpStream(target, {
+    const leaderResponse = await httpStream(`http://${leader}${request.url}`, {
       method: request.method,
       headers,
       ...(body.length > 0 ? { body } : {}),
       timeoutMs: readTimeoutMs + clock.patience(),
       agent: network.httpAgent,
     });
-    for (const [name, value] of Object.entries(answer.headers))
+    for (const [name, value] of Object.entries(leaderResponse.headers))
       if (value !== undefined && !dropped.has(name)) response.setHeader(name, value);
     response.setHeader(viaHeader, via);
-    response.writeHead(answer.statusCode ?? 500);
-    pipeline(answer, response, () => {});
+    response.writeHead(leaderResponse.statusCode ?? 500);
+    pipeline(leaderResponse, response, () => {});
     return handled;
   } catch (error) {
-    const code = systemCode(error);
-    if (code === 'ECONNREFUSED' || code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return nobodyThere;
-    if (code === 'ECONNRESET' && (request.method === 'GET' || request.method === 'HEAD')) return nobodyThere;
-    // At this instance's limit on open files, too: 502 makes clients ask another one.
-    if (code === 'ETIMEDOUT' || code === 'ECONNRESET' || isOutOfFiles(error))
-      return { status: 502, body: { message: `Connection to leader failed: ${messageOf(error)}` } };
-    return { status: 500, body: { message: messageOf(error) } };
+    return classifyForwardingError(error, request.method);
   }
 }
 
-/** Headers that aren't passed on: they are set here, or were checked by the guard against foreign pages. */
+/** Copies the request's headers, and appends this hop to X-Marathon-Via and the client to X-Forwarded-For. */
+function buildForwardedHeaders(request: Arguments[0], via: string): Record<string, string> {
+  const headers: Record<string, string> = {};
+  for (const [name, value] of Object.entries(request.headers))
+    if (value !== undefined && !dropped.has(name)) headers[name] = Array.isArray(value) ? value.join(', ') : value;
+  const earlierHops = header(request.headers['x-marathon-via']);
+  headers[viaHeader] = earlierHops ? `${earlierHops}, ${via}` : via;
+  const earlierClients = header(request.headers['x-forwarded-for']);
+  headers['X-Forwarded-For'] = earlierClients ? `${earlierClients}, ${request.remoteAddress}` : request.remoteAddress;
+  return headers;
+}
+
+/** Decides whether the request may be sent again, or which error the client gets. */
+function classifyForwardingError(error: unknown, method: string): HttpAnswer | typeof nobodyThere {
+  const code = systemCode(error);
+  if (code === 'ECONNREFUSED' || code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return nobodyThere;
+  if (code === 'ECONNRESET' && (method === 'GET' || method === 'HEAD')) return nobodyThere;
+  // Status 502 makes clients try another Marathon, which also helps when this one has run out of file descriptors.
+  if (code === 'ETIMEDOUT' || code === 'ECONNRESET' || isOutOfFiles(error))
+    return { status: 502, body: { message: `Connection to leader failed: ${messageOf(error)}` } };
+  return { status: 500, body: { message: messageOf(error) } };
+}
+
+/** These headers aren't forwarded: the proxy sets them anew, or this server's cross-origin guard has checked them. */
 const dropped = new Set([
   ...hopByHop,
   'host',

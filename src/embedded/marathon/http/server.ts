@@ -29,8 +29,8 @@ export interface ApiServerOptions {
 }
 
 /**
- * The HTTP server of an instance, or with `tls` its HTTPS server, with what all answers have in common. Source:
- * api/*Filter.scala.
+ * Creates Marathon's HTTP server, or with `tls` its HTTPS server. It applies what all routes share: the request limit,
+ * the proxy to the leader, CORS, authentication and common headers. Source: api/*Filter.scala of Marathon.
  */
 export function createApiServer(input: ApiServerOptions, tls?: ServerTls): HttpServer {
   const { options } = input;
@@ -115,7 +115,7 @@ function failure(status: number, message: string): HttpAnswer {
   return { status, body: { message } };
 }
 
-/** Most resources are only available as JSON; the others check the header themselves. */
+/** Checks the Accept header. Most resources of `/v2` are JSON only; the other routes check the header themselves. */
 function isAcceptable(request: HttpRequest): boolean {
   if (!request.path.startsWith('/v2/') || /^\/v2\/events\b/.test(request.path)) return true;
   const forms = /\/tasks\/?$/.test(request.path) ? ['application/json', 'text/plain'] : ['application/json'];

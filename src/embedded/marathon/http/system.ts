@@ -13,13 +13,13 @@ export interface SystemContext extends ApiContext {
   loggers: Loggers;
   /** `host:port` of the leader, as every instance knows it. */
   leader: () => string | undefined;
-  /** Gives up leadership shortly after the answer is sent. */
+  /** Gives up the leadership shortly after the response is sent. */
   abdicate: () => void;
 }
 
 /**
- * Everything that isn't about apps. Source: api/v2/{InfoResource,LeaderResource,PluginsResource}.scala,
- * api/SystemResource.scala.
+ * The routes about Marathon itself: ping, info, leader, configuration, logging, metrics and plugins. Source:
+ * api/v2/{InfoResource,LeaderResource,PluginsResource}.scala and api/SystemResource.scala of Marathon.
  */
 export function systemRoutes(context: SystemContext): Route[] {
   const { options, metrics } = context;

@@ -90,7 +90,7 @@ function list(context: ApiContext, request: HttpRequest): HttpAnswer {
   return { status: 200, body: { tasks: chosen } };
 }
 
-/** Kills tasks; with `scale` their apps are scaled down by as many. */
+/** Kills tasks. With `?scale=true`, their apps are scaled down by the same number, so that they aren't replaced. */
 async function kill(
   request: HttpRequest,
   scheduler: Scheduler,
@@ -181,8 +181,8 @@ function wantsText(request: HttpRequest): boolean {
 }
 
 /**
- * The plain-text format of releases up to 1.9: a line for each app and service port, with the addresses of running
- * tasks.
+ * Responds in the plain-text format of Marathon 1.9 and earlier: a line for each app and service port, with the
+ * addresses of the running tasks.
  */
 function textAnswer(marathon: Marathon, apps: readonly AppDefinition[]): HttpAnswer {
   const lines = apps.flatMap((app) => {

@@ -30,7 +30,7 @@ import { isPod, type RunSpec } from './run-spec.ts';
 
 export type AppEmbed = 'tasks' | 'counts' | 'deployments' | 'readiness' | 'lastTaskFailure' | 'taskStats';
 
-/** An app's state, besides its definition. */
+/** What the API shows about an app in addition to its definition. */
 export interface AppState {
   readonly instances: readonly Instance[];
   /** Results of health checks, by instance id. */
@@ -97,7 +97,7 @@ const statesByCondition: Partial<Record<Condition, string>> = {
   Unknown: 'TASK_UNKNOWN',
 };
 
-/** The names shown for states that the API doesn't distinguish, or has no name for. */
+/** The API reports these Mesos states under another name. */
 const shownAs: Readonly<Record<string, string>> = { TASK_LOST: 'TASK_GONE', TASK_GONE_BY_OPERATOR: 'TASK_GONE' };
 
 /** The Mesos state of the instance's task. An instance that waits for its next launch shows how its last task ended. */
@@ -158,7 +158,7 @@ interface TaskForStats {
   readonly lifeTimeSeconds: number | undefined;
 }
 
-/** Instances with a task, except for those that wait for their next launch. */
+/** Summarises the task of each instance, leaving out the instances that wait for their next launch. */
 function tasksForStats({ instances, health, now }: Pick<AppState, 'instances' | 'health' | 'now'>): TaskForStats[] {
   const tasks: TaskForStats[] = [];
   for (const instance of instances) {
@@ -287,13 +287,13 @@ export interface QueueState {
   readonly unused: number;
   readonly lastUnusedAt?: Timestamp;
   readonly lastUsedAt?: Timestamp;
-  /** Refusals of all offers since the launch began: the first reason of each. */
+  /** How many offers didn't match since the app entered the queue, by their first reason. */
   readonly refusals: Readonly<Record<string, number>>;
-  /** The last refused offer of each agent. */
+  /** The last offer of each agent that didn't match. */
   readonly lastOffers: readonly UnusedOffer[];
 }
 
-/** How many offers each reason refused, of those that passed the reasons before it. */
+/** Lists for each reason how many offers reached its check, and how many of those it declined. */
 function funnel(offers: number, refusals: Readonly<Record<string, number>>): DeclinedOfferStep[] {
   let processed = offers;
   return offerRefusals.map((reason) => {

@@ -17,7 +17,7 @@ export interface LaunchDelay {
   readonly max: number;
 }
 
-/** Delays are kept per app and last config change. */
+/** A delay belongs to one configuration of an app, so a changed app starts without a delay. */
 export function delayKey(app: RunSpec): string {
   return `${app.id} ${app.versionInfo.lastConfigChangeAt}`;
 }
@@ -25,7 +25,7 @@ export function delayKey(app: RunSpec): string {
 const raising: ReadonlySet<Condition> = new Set(['Failed', 'Error', 'Dropped', 'Gone', 'Finished']);
 const restarting: ReadonlySet<Condition> = new Set(['Provisioned', 'Staging', 'Starting', 'Running']);
 
-/** The delay after an instance of the app has changed to `condition`; undefined for none. */
+/** Returns the app's delay after one of its instances has changed to `condition`, or undefined if there is none. */
 export function delayAfter(
   delay: LaunchDelay | undefined,
   app: RunSpec,
@@ -49,7 +49,7 @@ export function delayDeadline(delay: LaunchDelay): number {
   return delay.since + delay.delay;
 }
 
-/** Whether the delay is so old that it is forgotten. */
+/** Whether the delay began more than its maximum length ago, so that the next failure starts the backoff afresh. */
 export function isDelayOver(delay: LaunchDelay, now: number): boolean {
   return now > delay.since + delay.max;
 }

@@ -41,7 +41,10 @@ function countBy(values: readonly (string | undefined)[]): Map<string | undefine
   return counts;
 }
 
-/** Without a number of groups, it is the number seen so far: one more is allowed once these are even. */
+/**
+ * Checks GROUP_BY for one more instance with this value. If the constraint names no number of groups, a new value is
+ * always allowed, and a known value only if no other has fewer instances.
+ */
 function meetsGroupBy(
   value: string,
   groups: number,
@@ -59,8 +62,8 @@ function meetsGroupBy(
 }
 
 /**
- * Whether one more instance beside those `placed` may use the offer.
- * @param instances the app's wanted number of instances, which GROUP_BY divides
+ * Whether the constraint allows one more instance on the offer's agent, given the placements of the existing ones.
+ * @param instances the app's configured number of instances, which GROUP_BY divides
  */
 export function meetsConstraint(
   constraint: Constraint,

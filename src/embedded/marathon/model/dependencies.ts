@@ -2,17 +2,18 @@ import type { PathId } from '../../../protocols/marathon/types.ts';
 import { type Group, specsOf } from './tree.ts';
 
 /**
- * The dependency graph: apps depend on apps or on all apps of a group, and so do groups. Each group has two nodes here,
- * one for what its apps need and one for having them all, so that the graph stays as small as the tree.
- * Source: RootGroup.applicationDependencies and DeploymentPlan.runSpecsGroupedByLongestPath of Marathon.
+ * Sorts apps topologically by their dependencies. An app depends on apps or on whole groups, and a group on groups. A
+ * group has up to two nodes in the graph, one for its dependencies and one that depends on all its members, so that the
+ * graph grows only linearly with the tree. Source: RootGroup.applicationDependencies and
+ * DeploymentPlan.runSpecsGroupedByLongestPath of Marathon.
  */
 
 interface Node {
-  /** The app, if it is one. */
+  /** The id of the app or pod; absent for the nodes of a group. */
   readonly app?: PathId;
   readonly needs: Node[];
   readonly neededBy: Node[];
-  /** The number of dependencies that aren't placed yet. */
+  /** The number of dependencies that aren't sorted yet. */
   open: number;
   /** The number of apps on the longest path below. */
   below: number;
@@ -31,7 +32,7 @@ function buildGraph(root: Group): Node[] {
     from.open++;
   };
   const apps = new Map<PathId, Node>();
-  /** Nodes that are placed once all apps of their group are. */
+  /** For each group, the node that depends on all its members. */
   const whole = new Map<PathId, Node>();
   const pending: [Node, PathId][] = [];
 
@@ -56,14 +57,14 @@ function buildGraph(root: Group): Node[] {
   };
   visit(root, undefined);
   for (const [from, id] of pending) {
-    // A group depends on groups only; an app on an app or, if there is none of that id, on a group.
+    // A group can only depend on a group. An app depends on the app with that id or, if there is none, on the group.
     const to = (from.app === undefined ? undefined : apps.get(id)) ?? whole.get(id);
     if (to) link(from, to);
   }
   return nodes;
 }
 
-/** All apps in one level if there are no dependencies; otherwise undefined. */
+/** Returns all apps if the tree has no dependencies at all, which saves building the graph. Otherwise undefined. */
 function withoutDependencies(root: Group): PathId[] | undefined {
   const ids: PathId[] = [];
   const groups = [root];
@@ -100,7 +101,7 @@ function findLevels(root: Group): readonly (readonly PathId[])[] | undefined {
   return placed.length === nodes.length ? levels.map((level) => level.sort()) : undefined;
 }
 
-/** Trees are immutable, so their levels are kept: they are used for finding cycles and for planning. */
+/** Trees are immutable, so their levels are cached. Both the check for cycles and the planning need them. */
 const known = new WeakMap<Group, { readonly levels: readonly (readonly PathId[])[] | undefined }>();
 
 /**

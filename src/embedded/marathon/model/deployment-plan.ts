@@ -40,7 +40,7 @@ export type PlanAction =
       readonly action: 'ScaleApplication';
       readonly app: RunSpec;
       readonly scaleTo: number;
-      /** Ids of instances that must be among the killed ones. */
+      /** The ids of the instances that scaling down must kill (upstream's `sentencedToDeath`). */
       readonly sentenced: readonly string[];
     };
 
@@ -48,7 +48,7 @@ export interface PlanStep {
   readonly actions: readonly PlanAction[];
 }
 
-/** How to get from one tree to another. Plain data, kept in the store. */
+/** The steps that lead from the `original` tree to the `target` tree. The store keeps only the trees' versions. */
 export interface DeploymentPlan {
   readonly id: string;
   readonly version: Timestamp;
@@ -103,7 +103,7 @@ export function planDeployment(
     const action = actionFor(before, after, options.sentenced?.[after.id] ?? []);
     if (action) changes.set(after.id, action);
   }
-  // A tree with a cycle is refused earlier; should there be one, order by path.
+  // Validation rejects a tree with a cycle. Should one get here anyway, all its changes form one step.
   const levels = dependencyLevels(target) ?? [[...changes.keys()]];
   const steps: PlanStep[] = [
     { actions: removed.map((app) => ({ action: 'StopApplication', app })) },
@@ -120,24 +120,22 @@ export function planDeployment(
   };
 }
 
-/** Changes in the plan that are forbidden for apps that keep data. */
+/** Finds the plan's changes that are forbidden for apps and pods with persistent volumes. */
 export function planErrors(plan: DeploymentPlan): FieldErrors[] {
   return affectedApps(plan).flatMap((id, index) => {
     const from = getSpec(plan.original, id);
     const to = getSpec(plan.target, id);
     if (!from || !to) return [];
-    const found = isPod(from)
-      ? isPod(to)
-        ? validatePodChange(from, to)
-        : []
-      : isPod(to)
-        ? []
-        : validateChange(from, to);
-    return found.map(({ path, errors }) => ({
+    return validateSpecChange(from, to).map(({ path, errors }) => ({
       path: `/app(${index})${path === '/' ? '' : path}`,
       errors,
     }));
   });
+}
+
+function validateSpecChange(from: RunSpec, to: RunSpec): readonly FieldErrors[] {
+  if (isPod(from)) return isPod(to) ? validatePodChange(from, to) : [];
+  return isPod(to) ? [] : validateChange(from, to);
 }
 
 /** The apps and pods that any step changes, in the order of their paths. */
@@ -179,8 +177,9 @@ function revertKeptGroup(before: Group, after: Group | undefined, current: Group
 }
 
 /**
- * `current` with the changes of `plan` undone, but later changes by others kept: apps that it changed or removed get
- * their old definition back, those it added are removed. Versions must be stamped afterwards.
+ * Undoes the plan's changes in the `current` tree, and keeps the changes of other deployments. Apps that the plan
+ * changed or removed get their old definition back, and apps that it added are removed. The caller must stamp the
+ * versions afterwards.
  */
 export function revertedTree(plan: DeploymentPlan, current: Group, version: Timestamp): Group {
   let result = revertApps(plan, current, version);
@@ -206,7 +205,7 @@ function actionJson({ action, app: spec }: PlanAction): DeploymentAction {
   return isPod(spec) ? { action: podActions[action], pod: spec.id } : { action, app: spec.id };
 }
 
-/** The steps in the API's format; also the answer to a dry run. */
+/** Converts steps to the API's format, which is also the response to a dry run. */
 export function stepsJson(steps: readonly PlanStep[]): DeploymentStep[] {
   return steps.map(({ actions }) => ({ actions: actions.map(actionJson) }));
 }

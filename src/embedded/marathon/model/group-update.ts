@@ -28,13 +28,13 @@ import { isPod } from './run-spec.ts';
 import type { ReadContext } from './update.ts';
 
 /**
- * Bodies of group requests. Source: api/GroupApiService.scala, api/v2/GroupNormalization.scala,
- * raml/GroupConversion.scala and state/Group.scala of Marathon.
+ * Validates the bodies of POST and PUT on /v2/groups, and applies them to the tree. Source: api/GroupApiService.scala,
+ * api/v2/GroupNormalization.scala, raml/GroupConversion.scala and state/Group.scala of Marathon.
  */
 
 const refused = (errors: readonly FieldErrors[]) => ({ ok: false, problem: problems.notValid(errors) }) as const;
 
-/** The group that a body changes: its id is relative to the path of the request. */
+/** Returns the path of the group that a body changes. The body's id is relative to the path of the request. */
 export function groupUpdatePath(update: RawGroupUpdate, id: PathId): PathId {
   return update.id === undefined ? id : canonical(update.id, id);
 }
@@ -49,14 +49,21 @@ function changesServices(update: RawGroupUpdate): boolean {
   );
 }
 
-function checkUpdate(
-  update: RawGroupUpdate,
-  base: PathId,
-  context: ReadContext,
-  changes: boolean,
-  path: string,
-  errors: Errors,
-): void {
+/** What stays the same while the nested groups of one request are validated. */
+interface UpdateValidation {
+  readonly context: ReadContext;
+  /** Whether any part of the request adds, removes or modifies apps or pods. */
+  readonly hasServiceChanges: boolean;
+  readonly errors: Errors;
+}
+
+/**
+ * Validates the update of one group and of the groups nested in it.
+ * @param base the path that the update's id is relative to
+ * @param path the update's position in the request body, for error messages
+ */
+function checkUpdate(update: RawGroupUpdate, base: PathId, path: string, validation: UpdateValidation): void {
+  const { context, hasServiceChanges, errors } = validation;
   const id = groupUpdatePath(update, base);
   const members = Object.keys(update).length;
   for (const name of ['version', 'scaleBy'] as const)
@@ -69,7 +76,9 @@ function checkUpdate(
   if (update.enforceRole === true && !isTopLevel(id))
     errors.add(`${path}/enforceRole`, `enforceRole can only be set for top-level groups, and ${id} is not top-level`);
   const existing = getGroup(context.root, id);
-  if (changes && existing && update.enforceRole !== undefined && update.enforceRole !== (existing.enforceRole ?? false))
+  const changesEnforceRole =
+    existing && update.enforceRole !== undefined && update.enforceRole !== (existing.enforceRole ?? false);
+  if (hasServiceChanges && changesEnforceRole)
     errors.add(
       `${path}/enforceRole`,
       'enforceRole cannot be modified in a request that adds, removes or modifies services; please make these changes in separate requests.',
@@ -84,7 +93,7 @@ function checkUpdate(
     const at = `${path}/groups(${index})`;
     if (group.id === undefined) errors.add(`${at}/id`, 'not defined');
     else if (!isChildOf(group.id, id)) errors.add(`${at}/id`, `Identifier is not child of '${id}'`);
-    checkUpdate(group, id, context, changes, at, errors);
+    checkUpdate(group, id, at, validation);
   });
   update.dependencies?.forEach((dependency, index) => {
     const found = pathErrors(dependency);
@@ -92,17 +101,17 @@ function checkUpdate(
   });
 }
 
-/** The body of POST or PUT on the group `id`: checks types, and the rules that don't depend on apps. */
+/** Reads the body of a POST or PUT on the group `id`. It checks the types, and the rules that don't depend on apps. */
 export function* readGroupUpdate(json: unknown, id: PathId, context: ReadContext): InParts<Result<RawGroupUpdate>> {
   const update = yield* checkGroupUpdate(json);
   if (!update.ok) return update;
   yield;
   const errors = createErrors();
-  checkUpdate(update.value, id, context, changesServices(update.value), '', errors);
+  checkUpdate(update.value, id, '', { context, hasServiceChanges: changesServices(update.value), errors });
   return errors.empty ? update : refused(errors.list().map((each) => ({ ...each, path: pathOrRoot(each.path) })));
 }
 
-/** What enclosing groups define for those below. */
+/** The role settings that a top-level group imposes on everything below it. */
 interface Enclosing {
   readonly enforced: boolean;
   /** The role of the top-level group; undefined in the root. */
@@ -112,17 +121,22 @@ interface Enclosing {
 function rolesIn(id: PathId, { enforced, groupRole }: Enclosing, context: ReadContext): Roles {
   const { mesosRole } = context.config;
   const existing = getSpec(context.root, id)?.role;
-  const usual = groupRole === undefined ? [mesosRole] : enforced ? [groupRole] : [mesosRole, groupRole];
-  return {
-    default: enforced && groupRole !== undefined ? groupRole : mesosRole,
-    valid: [...new Set(existing === undefined ? usual : [...usual, existing])],
-  };
+  const defaultRole = enforced && groupRole !== undefined ? groupRole : mesosRole;
+  const valid = [defaultRole, groupRole, existing].filter((role) => role !== undefined);
+  return { default: defaultRole, valid: [...new Set(valid)] };
 }
 
-function podsOf(
+/** The group that an update is applied to. */
+interface TargetGroup {
+  readonly id: PathId;
+  /** The group as it is now; undefined if the update creates it. */
+  readonly current: Group | undefined;
+}
+
+/** Returns the pods of the update, or the group's current pods if the update has no `pods`. */
+function buildPods(
   update: RawGroupUpdate,
-  id: PathId,
-  current: Group | undefined,
+  { id, current }: TargetGroup,
   inside: Enclosing,
   context: ReadContext,
 ): Result<Readonly<Record<PathId, PodDefinition>>> {
@@ -140,10 +154,49 @@ function podsOf(
   return good(pods);
 }
 
-function* structural(
+/** Returns the apps of the update, or the group's current apps if the update has no `apps`. */
+function* buildApps(
   update: RawGroupUpdate,
-  id: PathId,
-  current: Group | undefined,
+  { id, current }: TargetGroup,
+  inside: Enclosing,
+  context: ReadContext,
+): InParts<Result<Group['apps']>> {
+  if (!update.apps) return good(current?.apps ?? {});
+  const apps: Record<PathId, AppDefinition> = {};
+  for (const raw of update.apps) {
+    const appId = canonical(raw.id, id);
+    const roles = rolesIn(appId, inside, context);
+    const app = completeApp(raw, context.config, { base: id, roles, now: context.now });
+    if (!app.ok) return app;
+    apps[appId] = app.value;
+    yield;
+  }
+  return good(apps);
+}
+
+/** Returns the subgroups of the update, or the group's current subgroups if the update has no `groups`. */
+function* buildSubgroups(
+  update: RawGroupUpdate,
+  { id, current }: TargetGroup,
+  inside: Enclosing,
+  context: ReadContext,
+): InParts<Result<Group['groups']>> {
+  if (!update.groups) return good(current?.groups ?? {});
+  const groups: Record<PathId, Group> = {};
+  for (const child of update.groups) {
+    const childId = groupUpdatePath(child, id);
+    const target = { id: childId, current: current?.groups[childId] };
+    const group = yield* applyStructuralUpdate(child, target, inside, context);
+    if (!group.ok) return group;
+    groups[childId] = group.value;
+  }
+  return good(groups);
+}
+
+/** Builds a group from an update that lists members, as opposed to one that scales or reverts the group. */
+function* applyStructuralUpdate(
+  update: RawGroupUpdate,
+  target: TargetGroup,
   enclosing: Enclosing,
   context: ReadContext,
 ): InParts<Result<Group>> {
@@ -154,50 +207,37 @@ function* structural(
       problem: problems.illegal(`requirement failed: For a structural update, no ${what} should be given.`),
     };
   }
-  const topLevel = isTopLevel(id);
-  const enforced = topLevel
+  const { id, current } = target;
+  const enforced = isTopLevel(id)
     ? (update.enforceRole ?? current?.enforceRole ?? enforcesRoleWhenNew(context.config))
     : enclosing.enforced;
   const inside: Enclosing = { enforced, groupRole: isRoot(id) ? undefined : topLevelOf(id).slice(1) };
 
-  let groups = current?.groups ?? {};
-  if (update.groups) {
-    const replaced: Record<PathId, Group> = {};
-    for (const child of update.groups) {
-      const childId = groupUpdatePath(child, id);
-      const made = yield* structural(child, childId, current?.groups[childId], inside, context);
-      if (!made.ok) return made;
-      replaced[childId] = made.value;
-    }
-    groups = replaced;
-  }
-  let apps = current?.apps ?? {};
-  if (update.apps) {
-    const replaced: Record<PathId, AppDefinition> = {};
-    for (const raw of update.apps) {
-      const appId = canonical(raw.id, id);
-      const app = completeApp(raw, context.config, {
-        base: id,
-        roles: rolesIn(appId, inside, context),
-        now: context.now,
-      });
-      if (!app.ok) return app;
-      replaced[appId] = app.value;
-      yield;
-    }
-    apps = replaced;
-  }
-  const pods = podsOf(update, id, current, inside, context);
+  const groups = yield* buildSubgroups(update, target, inside, context);
+  if (!groups.ok) return groups;
+  const apps = yield* buildApps(update, target, inside, context);
+  if (!apps.ok) return apps;
+  const pods = buildPods(update, target, inside, context);
   if (!pods.ok) return pods;
   const dependencies = update.dependencies?.map((dependency) => canonical(dependency, id));
-  const group = { ...emptyGroup(id, context.now, enforced), apps, groups };
+  const group = { ...emptyGroup(id, context.now, enforced), apps: apps.value, groups: groups.value };
   return good(withPods({ ...group, dependencies: dependencies ?? current?.dependencies ?? [] }, pods.value));
 }
 
+/** Looks up the role settings that the group `id` inherits from its top-level group, which may not exist yet. */
+function findEnclosingRoles(id: PathId, { root, config }: ReadContext): Enclosing {
+  if (isRoot(id)) return { enforced: false, groupRole: undefined };
+  const topLevelId = topLevelOf(id);
+  const topLevel = getGroup(root, topLevelId);
+  const enforced = topLevel ? (topLevel.enforceRole ?? false) : enforcesRoleWhenNew(config);
+  return { enforced, groupRole: topLevelId.slice(1) };
+}
+
 /**
- * The tree after `update` of the group `id` (see {@link groupUpdatePath}): reverted to a version, scaled, or with
- * members replaced by those of the update; absent ones are kept. `versions` looks up the tree at an older version.
- * Versions of apps are stamped later, see versions.ts.
+ * Applies an update to the group `id` (see {@link groupUpdatePath}) and returns the new tree. The update reverts the
+ * group to a version, scales it, or replaces the kinds of members that it lists. Versions of apps are stamped later,
+ * see versions.ts.
+ * @param versions looks up the tree at an older version
  */
 export function* updateGroup(
   id: PathId,
@@ -223,13 +263,6 @@ export function* updateGroup(
     );
     return good(putGroup(root, group, now, enforceNew));
   }
-  const topLevel = isRoot(id) ? undefined : topLevelOf(id);
-  const enclosing: Enclosing = {
-    enforced: topLevel
-      ? (getGroup(root, topLevel)?.enforceRole ?? (getGroup(root, topLevel) ? false : enforceNew))
-      : false,
-    groupRole: topLevel?.slice(1),
-  };
-  const group = yield* structural(update, id, current, enclosing, context);
+  const group = yield* applyStructuralUpdate(update, { id, current }, findEnclosingRoles(id, context), context);
   return group.ok ? good(putGroup(root, group.value, now, enforceNew)) : group;
 }

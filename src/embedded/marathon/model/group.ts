@@ -55,9 +55,12 @@ function* walkGroups(group: Group): Generator<Group> {
   for (const child of Object.values(group.groups)) yield* walkGroups(child);
 }
 
-const byId = (a: { id: string }, b: { id: string }) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
+function byId(a: { id: string }, b: { id: string }): number {
+  if (a.id === b.id) return 0;
+  return a.id < b.id ? -1 : 1;
+}
 
-/** Groups are immutable, so their lists are kept. */
+/** Groups are immutable, so the lists of their apps and pods are cached. */
 const transitiveLists = new WeakMap<Group, { specs: readonly RunSpec[]; apps: readonly AppDefinition[] }>();
 
 function listsOf(group: Group): { specs: readonly RunSpec[]; apps: readonly AppDefinition[] } {
@@ -77,7 +80,7 @@ export function transitiveSpecs(group: Group): readonly RunSpec[] {
   return listsOf(group).specs;
 }
 
-/** The apps among them. */
+/** All apps of the group and its subgroups, in the order of their paths. */
 export function transitiveApps(group: Group): readonly AppDefinition[] {
   return listsOf(group).apps;
 }
@@ -88,7 +91,7 @@ export interface SpecDifference {
   readonly after: RunSpec | undefined;
 }
 
-/** A copy to be modified. Spread syntax would take twenty times as long with a thousand members. */
+/** Makes a mutable copy. Spread syntax would take twenty times as long with a thousand members. */
 const copyOf = <T>(members: Readonly<Record<string, T>> = {}): Record<string, T> =>
   Object.assign(Object.create(null), members);
 
@@ -201,7 +204,7 @@ export function putApps(root: Group, specs: readonly RunSpec[], version: Timesta
   return stamped(result, version);
 }
 
-/** {@link putApps} for one. */
+/** Does what {@link putApps} does, for a single app or pod. */
 export function putApp(root: Group, app: RunSpec, version: Timestamp, enforceNew = false): Group {
   return putApps(root, [app], version, enforceNew);
 }
@@ -258,8 +261,8 @@ export function rolesFor(root: Group, id: PathId, config: ModelConfig): Roles {
 }
 
 /**
- * The rules for the tree as a whole: no dependency cycles, no group and app with the same id, and valid roles. Apps are
- * checked on their own when they are read.
+ * Validates the tree as a whole: it has no dependency cycles, no id is used twice, and accepted roles are valid. Each
+ * app is validated on its own when it is read.
  */
 export function validateRoot(root: Group): FieldErrors[] {
   const errors = createErrors();

@@ -1,6 +1,6 @@
 import type { Health, Timestamp } from '../../../protocols/marathon/types.ts';
 
-/** The result of one health check for one instance so far. */
+/** Returns the state of one health check of one instance before its first result. */
 export function firstHealth(instanceId: string): Health {
   return { alive: false, consecutiveFailures: 0, instanceId };
 }

@@ -43,7 +43,10 @@ export interface ParsedTaskId {
 const uuidPattern = /^[0-9a-f]{1,8}-[0-9a-f]{1,4}-[0-9a-f]{1,4}-[0-9a-f]{1,4}-[0-9a-f]{1,12}$/i;
 const maxLength = 4096;
 
-/** Ids with and without a counter, of an instance or, in older releases, of an app. */
+/**
+ * The formats of task ids. `counted` ids end in the task's incarnation; `legacy` ids, of older Marathons, name no
+ * instance.
+ */
 const counted = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)\.(\d+)$/;
 const uncounted = /^(.+)\.(instance-|marathon-)([^_.]+)[._]([^.]+)$/;
 const legacyCounted = /^(.+)[._]([^_.]+)\.(\d+)$/;

@@ -3,8 +3,8 @@ import type { Attribute, TaskStatus } from '../../../protocols/mesos/types.ts';
 import type { RemovalNote } from '../../../protocols/trash.ts';
 
 /**
- * The wanted state of an instance. `Stopped` keeps its reservation; `Decommissioned` releases it and forgets the
- * instance.
+ * The desired state of an instance. `Stopped` keeps its reservation, whereas `Decommissioned` releases the reservation
+ * and expunges the instance.
  */
 export type Goal = 'Running' | 'Stopped' | 'Decommissioned';
 
@@ -37,7 +37,7 @@ export interface Placement {
 /** The current task of an instance. */
 export interface InstanceTask {
   readonly id: string;
-  /** In the order of the app's ports that have a host port; see `hostPortsByPort` of the launch. */
+  /** The allocated host ports, in the order of the app's ports. Mappings without a host port have no entry. */
   readonly hostPorts: readonly number[];
   readonly stagedAt: Timestamp;
   readonly startedAt?: Timestamp;
@@ -55,7 +55,9 @@ export interface ContainerTask extends InstanceTask {
 /** Resources of an agent that are reserved for one instance, whether its task runs or not. */
 interface Reservation {
   readonly volumes: readonly LocalVolumeId[];
-  /** When it was requested; absent once it has appeared in an offer. */
+  /**
+   * When Marathon requested the reservation; absent once a task was launched on it. The name is stored in ZooKeeper.
+   */
   readonly askedAt?: Timestamp;
   /** When the instance was decommissioned, and how many volumes its app lost then. */
   readonly removal?: Pick<RemovalNote, 'removedAt' | 'volumes'>;
@@ -81,11 +83,11 @@ export interface Instance {
   /** When the agent became unreachable. */
   readonly unreachableSince?: Timestamp;
   readonly placement?: Placement;
-  /** For an app. */
+  /** The task of an app's instance. */
   readonly task?: InstanceTask;
-  /** For a pod: one for each container, in the pod's order. */
+  /** The tasks of a pod's instance: one for each container, in the pod's order. */
   readonly containers?: readonly ContainerTask[];
-  /** Only for an instance that keeps data. */
+  /** Only an instance with persistent volumes has a reservation. */
   readonly reservation?: Reservation;
 }
 
@@ -120,12 +122,12 @@ export function launchOf(instance: Instance): string | undefined {
   return tasksOf(instance)[0]?.id;
 }
 
-/** Whether to release the instance's resources: it isn't wanted any more, and nothing of it runs. */
+/** Whether the instance's reservation should be released: the instance is decommissioned, and no task of it runs. */
 export function isReleasable(instance: Instance): boolean {
   return instance.reservation !== undefined && instance.goal === 'Decommissioned' && holdsNothing(instance);
 }
 
-/** The instance, waiting for its next launch. It keeps the last task, since the next id is derived from that one's. */
+/** Returns the instance in the condition Scheduled. It keeps its last task, from whose id the next one is derived. */
 export function rescheduled(instance: Instance): Instance {
   const { healthy: _h, activeSince: _a, unreachableSince: _u, ...kept } = instance;
   return { ...kept, condition: 'Scheduled' };

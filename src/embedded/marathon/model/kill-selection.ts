@@ -1,7 +1,8 @@
-import type { Constraint, KillSelection, Timestamp } from '../../../protocols/marathon/types.ts';
+import type { KillSelection, Timestamp } from '../../../protocols/marathon/types.ts';
 import { selectToKeepEven } from './constraints.ts';
 import { parseTaskId } from './ids.ts';
 import { type Condition, type Instance, tasksOf } from './instance.ts';
+import type { RunSpec } from './run-spec.ts';
 
 /**
  * Selects the instances to kill when an app has too many. Source: core/deployment/ScalingProposition.scala of Marathon.
@@ -23,7 +24,9 @@ function weight(instance: Instance): number {
   return waitsWithData(instance) ? lastWeight : (weights[instance.condition] ?? lastWeight);
 }
 
-/** Whether it waits for a launch on a persistent volume that an earlier task has used, as a restarting database does. */
+/**
+ * Whether the instance waits to be relaunched on a volume that an earlier task has used, as a restarting database does.
+ */
 function waitsWithData(instance: Instance): boolean {
   const { condition, reservation } = instance;
   if (!reservation || (condition !== 'Scheduled' && condition !== 'Provisioned')) return false;
@@ -54,15 +57,15 @@ export function compareVictims(selection: KillSelection): (a: Instance, b: Insta
 }
 
 /**
- * The instances to kill, in order, so that `keep` remain: the sentenced ones (all of them, even if those are too many),
- * then those that wait for an offer without data, then those that keep GROUP_BY even, then by condition and age.
+ * Selects the instances to kill so that `keep` remain. The `sentenced` ones, which the user named, come first and are
+ * all killed even if fewer remain. Next are queued instances without data, then instances whose removal keeps GROUP_BY
+ * even, and then the rest by condition and age.
  */
 export function selectVictims(
   instances: readonly Instance[],
   keep: number,
   sentenced: readonly string[],
-  selection: KillSelection,
-  constraints: readonly Constraint[],
+  { killSelection, constraints }: Pick<RunSpec, 'killSelection' | 'constraints'>,
 ): Instance[] {
   const doomed = new Set(sentenced);
   const first = instances.filter(({ id }) => doomed.has(id));
@@ -70,7 +73,7 @@ export function selectVictims(
   const count = Math.max(instances.length - keep, first.length);
   if (count === first.length) return first;
   // Candidates are tried in the usual order, so that keeping groups even changes it as little as possible.
-  const ordered = [...others].sort(compareVictims(selection));
+  const ordered = [...others].sort(compareVictims(killSelection));
   const waiting = ordered.filter((instance) => weight(instance) === weights.Scheduled);
   const placed = ordered.slice(waiting.length);
   const uneven = selectToKeepEven(constraints, placed, count - first.length - waiting.length);

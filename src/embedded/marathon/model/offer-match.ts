@@ -25,16 +25,16 @@ export interface OfferMatch {
 
 export interface OfferMismatch {
   readonly kind: 'refused';
-  /** All reasons that were found, in the order of the funnel; the first one counts. */
+  /** All reasons that were found, in the order in which /v2/queue lists them. The statistics count the first one. */
   readonly reasons: readonly OfferRefusal[];
 }
 
 /** Which resources of the offer may be used. */
 export type Pool =
   | { readonly kind: 'free' }
-  /** Unreserved ones that can be reserved for an instance that keeps data. */
+  /** Unreserved resources, which will be reserved for an instance with persistent volumes. */
   | { readonly kind: 'reservable' }
-  /** Those that are reserved for this instance. */
+  /** The resources that are reserved for this instance. */
   | { readonly kind: 'reserved'; readonly instance: Instance };
 
 export interface MatchContext {
@@ -42,25 +42,30 @@ export interface MatchContext {
   /** The placements that constraints compare with, see {@link constraintPlacements}. */
   readonly placed: readonly Placement[];
   readonly random: () => number;
-  /** Default: unreserved resources. */
+  /** The default is `free`: the resources that aren't reserved for any instance. */
   readonly pool?: Pool;
-  /** Ports that only apps which name them may get. */
+  /** These ports are only given to apps that request them by number. */
   readonly fixedPorts?: readonly number[] | undefined;
-  /** Whether offers of agents in maintenance are refused; default true. */
+  /** Whether offers of agents in maintenance are declined. The default is true. */
   readonly maintenanceMode?: boolean;
-  /** How long before an agent's maintenance, in milliseconds, its offers are refused; default 0. */
+  /** How long before an agent's maintenance its offers are declined. The default is 0. */
   readonly drainingMs?: number;
   /** Milliseconds since 1970. */
   readonly now: number;
 }
 
 /**
- * The placements of existing instances that count for constraints: those with a task of the current configuration.
- * Older ones don't count, so that a new instance may run beside the one that it replaces. An instance that keeps data
- * counts whether it runs or not, but not for one that returns to its own data: scaling down must not keep that away.
- * As in Marathon's TaskLauncherActor.scala, an unreachable instance doesn't count, but an inactive one does, until
- * it is expunged. Upstream expunges it as soon as that is due. Here it only stops counting then, so that its task
- * survives if the agent was merely late for a new master.
+ * Returns the placements of the existing instances that constraints must consider.
+ *
+ * An instance counts if it has a task of the current configuration. Older ones don't count, so that a new instance may
+ * run beside the one that it replaces.
+ *
+ * An instance with a reservation counts whether it runs or not. The exception is a stopped one when `next` has a
+ * reservation too: instances that were scaled down must not keep `next` from returning to its data.
+ *
+ * As in Marathon's TaskLauncherActor.scala, an unreachable instance doesn't count, but an inactive one does until it is
+ * expunged. Upstream expunges it as soon as that is due. Here it only stops counting then, so that its task survives if
+ * the agent was merely late in reaching a new master.
  * @param next the instance to be placed
  */
 export function constraintPlacements(
@@ -99,7 +104,7 @@ function acceptedRoles(app: RunSpec, config: ModelConfig): readonly string[] {
 
 const rounded = (value: number) => Math.round(value * 1000) / 1000;
 
-/** Takes the amount `wanted` of a scalar from the resources, in their order; undefined if there isn't enough. */
+/** Takes an amount of the scalar `name` from the resources, in their order. Returns undefined if there isn't enough. */
 function takeScalar(resources: readonly Resource[], name: string, wanted: number): Resource[] | undefined {
   const taken: Resource[] = [];
   let left = wanted;
@@ -141,61 +146,89 @@ const scalars = [
   ['gpus', 'InsufficientGpus'],
 ] as const;
 
-/** Matches one instance of the app with the rest of the offer. */
-export function matchOffer(offer: Offer, app: RunSpec, context: MatchContext): OfferMatch | OfferMismatch {
-  const reasons = new Set<OfferRefusal>();
-  const pool = context.pool ?? { kind: 'free' };
-  const roles = acceptedRoles(app, context.config);
-  const inPool = (resource: Resource): boolean => {
+/** Returns the offered resources, except for persistent volumes, that the app may take from this pool. */
+function findUsableResources(offer: Offer, app: RunSpec, pool: Pool, config: ModelConfig): Resource[] {
+  const roles = acceptedRoles(app, config);
+  const isInPool = (resource: Resource): boolean => {
     if (pool.kind === 'reserved') return isReservedFor(resource, offer.framework_id.value, pool.instance.id);
     if (isForAnInstance(resource) || !roles.includes(roleOf(resource))) return false;
     return pool.kind === 'free' || roleOf(resource) === anyRole;
   };
-  const resources = offer.resources.filter(
-    (resource) => !resource.disk?.persistence && !resource.revocable && inPool(resource),
-  );
-  const offeredTo = offer.allocation_info?.role;
-  if (
-    resources.length === 0 ||
-    (offeredTo !== undefined && offeredTo !== (pool.kind === 'reserved' ? pool.instance.role : app.role))
-  )
-    reasons.add('UnfulfilledRole');
+  return offer.resources.filter((resource) => !resource.disk?.persistence && !resource.revocable && isInPool(resource));
+}
 
-  const placement = placementOf(offer);
-  if (!app.constraints.every((constraint) => meetsConstraint(constraint, context.placed, placement, app.instances)))
-    reasons.add('UnfulfilledConstraint');
-  // Instances that keep data only run on reserved resources.
-  if (pool.kind === 'free' && keepsData(app)) reasons.add('NoCorrespondingReservationFound');
-  if (isInMaintenance(offer, context)) reasons.add('AgentMaintenance');
-  const taken: Resource[] = [];
-  const kept = pool.kind === 'reservable' ? takeVolumes(resources, keptVolumes(app)) : undefined;
-  if (pool.kind === 'reservable' && !kept) reasons.add('InsufficientDisk');
-  if (kept) taken.push(...kept.disks);
-  if (pool.kind === 'reserved') {
-    const ids = new Set(pool.instance.reservation?.volumes.map(({ persistenceId }) => persistenceId));
-    const volumes = offer.resources.filter(({ disk }) => disk?.persistence && ids.has(disk.persistence.id));
-    if (volumes.length < ids.size) reasons.add('NoCorrespondingReservationFound');
-    taken.push(...volumes);
+function isOfferedToOtherRole(offer: Offer, app: RunSpec, pool: Pool): boolean {
+  const offeredTo = offer.allocation_info?.role;
+  return offeredTo !== undefined && offeredTo !== (pool.kind === 'reserved' ? pool.instance.role : app.role);
+}
+
+/** The disk resources that an instance's persistent volumes take from an offer. */
+interface VolumeMatch {
+  readonly disks: readonly Resource[];
+  /** The MiB that new volumes need on the agent's root disk. */
+  readonly rootDisk: number;
+  /** The volumes to create, if the instance has no reservation yet. */
+  readonly volumes?: readonly VolumeToMake[];
+  readonly mismatch?: OfferRefusal;
+}
+
+/** Finds disks for new volumes, or the existing volumes of an instance that has a reservation. */
+function matchVolumes(offer: Offer, app: RunSpec, pool: Pool, usable: readonly Resource[]): VolumeMatch {
+  const nothing = { disks: [], rootDisk: 0 };
+  switch (pool.kind) {
+    case 'free':
+      // Instances with persistent volumes only run on reserved resources.
+      return keepsData(app) ? { ...nothing, mismatch: 'NoCorrespondingReservationFound' } : nothing;
+    case 'reservable':
+      return takeVolumes(usable, keptVolumes(app)) ?? { ...nothing, mismatch: 'InsufficientDisk' };
+    case 'reserved': {
+      const ids = new Set(pool.instance.reservation?.volumes.map(({ persistenceId }) => persistenceId));
+      const disks = offer.resources.filter(({ disk }) => disk?.persistence && ids.has(disk.persistence.id));
+      return { disks, rootDisk: 0, ...(disks.length < ids.size && { mismatch: 'NoCorrespondingReservationFound' }) };
+    }
   }
+}
+
+/** Takes the app's cpus, memory, disk and GPUs, and lists a reason for each kind that is insufficient. */
+function matchScalars(app: RunSpec, usable: readonly Resource[], extraDisk: number) {
   const demand = resourcesOf(app);
+  const taken: Resource[] = [];
+  const mismatches: OfferRefusal[] = [];
   for (const [name, reason] of scalars) {
-    const part = takeScalar(resources, name, demand[name] + (name === 'disk' ? (kept?.rootDisk ?? 0) : 0));
+    const part = takeScalar(usable, name, demand[name] + (name === 'disk' ? extraDisk : 0));
     if (part) taken.push(...part);
-    else reasons.add(reason);
+    else mismatches.push(reason);
   }
-  if (wastesGpus(app, offer, context.config)) reasons.add('DeclinedScarceResources');
+  return { taken, mismatches };
+}
+
+/** Matches one instance of the app against an offer. Every check runs, since /v2/queue reports all reasons. */
+export function matchOffer(offer: Offer, app: RunSpec, context: MatchContext): OfferMatch | OfferMismatch {
+  const pool = context.pool ?? { kind: 'free' };
+  const usable = findUsableResources(offer, app, pool, context.config);
+  const placement = placementOf(offer);
+  const { disks, rootDisk, volumes, mismatch: volumeMismatch } = matchVolumes(offer, app, pool, usable);
+  const { taken, mismatches } = matchScalars(app, usable, rootDisk);
   // An instance with data keeps its ports, since clients may have stored its address.
   const rules = pool.kind === 'reserved' ? { earlier: pool.instance.task?.hostPorts } : { avoided: context.fixedPorts };
-  const ports = takePorts(wantedHostPorts(app), resources, context.random, rules);
+  const ports = takePorts(wantedHostPorts(app), usable, context.random, rules);
+
+  const reasons = new Set(mismatches);
+  if (usable.length === 0 || isOfferedToOtherRole(offer, app, pool)) reasons.add('UnfulfilledRole');
+  if (!app.constraints.every((constraint) => meetsConstraint(constraint, context.placed, placement, app.instances)))
+    reasons.add('UnfulfilledConstraint');
+  if (volumeMismatch) reasons.add(volumeMismatch);
+  if (isInMaintenance(offer, context)) reasons.add('AgentMaintenance');
+  if (wastesGpus(app, offer, context.config)) reasons.add('DeclinedScarceResources');
   if (!ports) reasons.add('InsufficientPorts');
   if (!ports || reasons.size > 0)
     return { kind: 'refused', reasons: offerRefusals.filter((reason) => reasons.has(reason)) };
   return {
     kind: 'match',
-    resources: [...taken, ...portResources(ports)],
+    resources: [...disks, ...taken, ...portResources(ports)],
     hostPorts: ports.map((offered) => offered?.port),
     placement,
-    ...(kept && { volumes: kept.volumes }),
+    ...(volumes && { volumes }),
   };
 }
 
@@ -237,10 +270,7 @@ export function remainingOffer(offer: Offer, match: OfferMatch): Offer {
 }
 
 /** Whether an instance's strategy expunges it as soon as it is inactive, as the default one does. */
-function isDueForExpunge(
-  { condition }: Instance,
-  { unreachableStrategy: strategy }: Parameters<typeof constraintPlacements>[0],
-): boolean {
+function isDueForExpunge({ condition }: Instance, { unreachableStrategy: strategy }: RunSpec): boolean {
   if (condition !== 'UnreachableInactive' || strategy === 'disabled') return false;
   return strategy.expungeAfterSeconds <= strategy.inactiveAfterSeconds;
 }

@@ -1,7 +1,7 @@
 import { bad, good, problems, type Result } from '../../../protocols/marathon/definition/problem.ts';
 import type { InParts } from '../../../support/turns.ts';
 
-/** The original parser's message for an empty body. */
+/** Upstream Marathon's message for an empty body. */
 const endOfInput = 'No content to map due to end-of-input\n at [Source: (byte[])""; line: 1, column: 0]';
 
 /** The deepest nesting allowed; more could overflow the stack of recursive functions. */
@@ -29,7 +29,7 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
-/** Parses a body. An empty or invalid one is refused with status 400. */
+/** Parses a request body. An empty or invalid one gives a problem with status 400. */
 export function* parseJson(text: string): InParts<Result<unknown>> {
   if (text.trim() === '') return { ok: false, problem: problems.emptyBody(endOfInput) };
   if (isTooDeep(text))

@@ -19,8 +19,9 @@ function* portsOf({ resource, begin, end }: PortRange): Generator<OfferedPort> {
 }
 
 /**
- * All offered ports, range by range in random order, from a random port on and wrapping around. Consecutive ports keep
- * the ranges whole, and the random start avoids that a port is reused before load balancers have noticed.
+ * Yields all offered ports: the ranges are shuffled, and the sequence starts at a random port and wraps around.
+ * Consecutive ports keep the ranges from fragmenting. The random start makes it unlikely that a port is reused before
+ * load balancers have noticed the end of its last task.
  */
 function* randomPorts(ranges: readonly PortRange[], random: () => number): Generator<OfferedPort> {
   const shuffled = [...ranges];
@@ -45,7 +46,7 @@ function* randomPorts(ranges: readonly PortRange[], random: () => number): Gener
   }
 }
 
-/** What limits the choice where any port will do. */
+/** The rules for choosing a port when the app accepts any. */
 interface ChoiceRules {
   /** The instance's previous ports: if they are offered, it gets them again instead of random ones. */
   readonly earlier?: readonly (number | undefined)[] | undefined;
@@ -54,8 +55,8 @@ interface ChoiceRules {
 }
 
 /**
- * Takes host ports; undefined if one isn't available.
- * @param wanted see wantedHostPorts in run-spec.ts
+ * Chooses an instance's host ports from the offered resources. Returns undefined if one isn't available.
+ * @param wanted for each port its number, 0 for any port, or undefined for no host port
  */
 export function takePorts(
   wanted: readonly (number | undefined)[],

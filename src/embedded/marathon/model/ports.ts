@@ -35,8 +35,8 @@ function withServicePorts(app: AppDefinition, ports: readonly number[]): AppDefi
 }
 
 /**
- * The target tree with a service port for every 0: preferably one that the app had before and doesn't name any more,
- * else the lowest in [localPortMin, localPortMax) that no app of either tree has.
+ * Replaces every service port 0 in the target tree. It prefers a port that the app had before and no longer names, and
+ * otherwise takes the lowest one in [localPortMin, localPortMax) that no app of either tree has.
  */
 export function* assignServicePorts(from: Group, to: Group, config: ModelConfig): InParts<Result<Group>> {
   // Apps that haven't changed have their ports.

@@ -1,7 +1,8 @@
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../../protocols/marathon/types.ts';
 import type { Instance } from './instance.ts';
 
-/** The address of a probe. */
+/** Finds the host and the port at which Marathon probes an instance for a health check or a readiness check. */
+
 export interface ProbeTarget {
   host: string;
   port: number;

@@ -8,7 +8,7 @@ import type { Instance } from './instance.ts';
 import type { KeptVolume, RunSpec } from './run-spec.ts';
 
 /**
- * Reservations of instances that keep data: recognising, making and releasing them. Source:
+ * Recognises, makes and releases the reservations of instances with persistent volumes. Source:
  * core/launcher/impl/{TaskLabels,InstanceOpFactoryImpl}.scala and core/matcher/base/util/OfferOperationFactory.scala of
  * Marathon.
  */
@@ -154,7 +154,7 @@ export function reserve(
   };
 }
 
-/** The offered resources, by instance, that are reserved for instances which have ended for good by `isOver`. */
+/** Finds the offered resources that this framework has reserved for obsolete instances, by instance id. */
 export function releasableIn(offer: Offer, isOver: (instanceId: string) => boolean): Map<string, Resource[]> {
   const found = new Map<string, Resource[]>();
   for (const resource of offer.resources) {

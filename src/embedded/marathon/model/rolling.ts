@@ -28,7 +28,7 @@ export interface RollingInput {
   readonly now: number;
 }
 
-/** What is decided once, at the beginning of a restart. Plain data; after a failover it is decided again. */
+/** The limits of a rolling restart, computed when it begins. They aren't stored: a new leader computes them again. */
 export interface RestartBaseline {
   /** The minimum number of healthy instances. */
   readonly floor: number;
@@ -63,21 +63,22 @@ export function isReady(app: RunSpec, instance: Instance, ready: ReadonlySet<str
   return isServing(app, instance) && (!hasReadinessChecks(app) || ready.has(instance.id));
 }
 
-/** Whether it is decommissioned but still has a task. */
+/** Whether the instance is stopped or decommissioned, but its task hasn't ended yet. */
 function isGoing(instance: Instance): boolean {
   return instance.goal !== 'Running' && !holdsNothing(instance);
 }
 
 /**
- * The next decision of a `ScaleApplication`. It depends only on the instances: apply it, and call this again after
- * every change. Killed instances must have ended before others start. A stopped one on a lost agent ends only when that
- * is back: until then it keeps its place and its data, while the others go on. It is done when all newly started
- * instances (those of the app's version) are ready.
+ * Decides the next move of a `ScaleApplication`. Apply the decision, and call this again after every change of an
+ * instance. Killed instances must end before others start. A stopped instance on an unreachable agent can't end until
+ * the agent returns, so it keeps its slot and its data while the others proceed. The action is done when all instances
+ * of the app's new version are ready.
+ * @param sentenced the ids of instances that must be among the killed ones
  */
 export function decideScale(input: RollingInput, scaleTo: number, sentenced: readonly string[]): Decision {
   const { app, instances, ready } = input;
   const wanted = instances.filter(({ goal, condition }) => goal === 'Running' && condition !== 'UnreachableInactive');
-  const victims = selectVictims(wanted, scaleTo, sentenced, app.killSelection, app.constraints);
+  const victims = selectVictims(wanted, scaleTo, sentenced, app);
   if (victims.length > 0) return { kill: ids(victims), start: 0, done: false };
   const going = instances.filter(isGoing);
   if (!going.every(isAway)) return wait;
@@ -92,11 +93,11 @@ export function decideScale(input: RollingInput, scaleTo: number, sentenced: rea
 }
 
 interface Parts {
-  /** Old ones with the goal Running whose task has ended, or was never launched; nobody misses them. */
+  /** Instances of an old version whose task has ended or was never launched. Killing them costs no capacity. */
   readonly spent: readonly Instance[];
-  /** Old ones with the goal Running that hold resources. */
+  /** Instances of an old version that have a task and the goal Running. */
   readonly old: readonly Instance[];
-  /** New ones with the goal Running. */
+  /** Instances of the new version with the goal Running. */
   readonly fresh: readonly Instance[];
   readonly going: readonly Instance[];
 }
@@ -107,7 +108,7 @@ function partsOf({ app, instances }: RollingInput): Parts {
   const fresh: Instance[] = [];
   for (const instance of instances) {
     if (instance.goal !== 'Running') continue;
-    // A new one that was given up as unreachable is replaced; if it comes back, there is one too many for a while.
+    // A new instance that is unreachable and inactive is replaced. If it returns, there is briefly one too many.
     if (instance.appVersion === app.version) {
       if (instance.condition !== 'UnreachableInactive') fresh.push(instance);
     } else (holdsNothing(instance) ? spent : old).push(instance);
@@ -115,7 +116,7 @@ function partsOf({ app, instances }: RollingInput): Parts {
   return { spent, old, fresh, going: instances.filter(isGoing) };
 }
 
-/** Call it once when a `RestartApplication` begins, and again when a new leader takes it over. */
+/** Computes the limits of a `RestartApplication`. Call it when the action begins, and when a new leader resumes it. */
 export function beginRestart(input: RollingInput): RestartBaseline {
   const { app, ready } = input;
   const { old, fresh } = partsOf(input);
@@ -127,6 +128,8 @@ export function beginRestart(input: RollingInput): RestartBaseline {
   let maxCapacity = Math.floor(Number((app.instances * (1 + maximumOverCapacity)).toPrecision(12)));
   let credit = Math.max(0, healthy - minHealthy);
   let floor = Math.min(healthy, minHealthy);
+  // The strategy allows neither a kill nor a launch, so relax it by one instance. An app with persistent volumes must
+  // kill first, because the new task needs the old one's reservation.
   if (minHealthy === maxCapacity && maxCapacity <= healthy) {
     if (keepsData(app)) {
       credit = healthy - minHealthy + 1;
@@ -139,10 +142,10 @@ export function beginRestart(input: RollingInput): RestartBaseline {
 }
 
 /**
- * The next decision of a `RestartApplication`; apply it, and call this again after every change. Old instances are
- * killed as the initial credit allows, and one more for each new one that is ready: unhealthy ones first, and never so
- * many that fewer than the minimum remain. (The original relies on its own bookkeeping instead, and may fall below the
- * minimum when a new leader takes over or a new instance flaps.)
+ * Decides the next move of a `RestartApplication`. Apply the decision, and call this again after every change of an
+ * instance. As many old instances are killed as the initial credit allows, and one more for each new one that is ready.
+ * Unhealthy ones go first, and the minimum of healthy instances always remains. (Upstream relies on its own bookkeeping
+ * instead, and may fall below the minimum when a new leader takes over or a new instance flaps.)
  */
 export function decideRestart(input: RollingInput, baseline: RestartBaseline): Decision {
   const { app, ready } = input;
@@ -167,7 +170,7 @@ export function decideRestart(input: RollingInput, baseline: RestartBaseline): D
   if (kill.length > 0 || start > 0) return { kill: ids(kill), start, done: false };
   if (readyNew >= app.instances && pending === 0 && old.length === 0 && going.length === 0) return finished;
 
-  // There is no room for a new instance, none is starting, and none is about to end: kill an old one if possible.
+  // The restart is stuck if no new instance fits, none is starting and none is stopping. Kill an old one if possible.
   const stuck = pending === 0 && going.length === 0 && fresh.length < app.instances;
   const first = idle[0] ?? (spare > 0 ? serving[0] : undefined);
   return stuck && first ? { kill: [first.id], start: 0, done: false } : wait;

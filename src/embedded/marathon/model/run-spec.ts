@@ -22,7 +22,7 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
   return !isPod(spec) && spec.readinessChecks.length > 0;
 }
 
-/** A volume that outlives its instance's tasks, and its path in them. */
+/** A persistent volume of an app or a pod, in one form for both. */
 export interface KeptVolume extends Omit<PersistentVolume, 'containerPath'> {
   /** The container path of an app's volume, or the name of a pod's. */
   readonly name: string;
@@ -43,7 +43,7 @@ export function keptVolumes(spec: RunSpec): KeptVolume[] {
   });
 }
 
-/** Whether instances keep data on their agent, which binds them to their reservations. */
+/** Whether the app or pod has persistent volumes, which bind each of its instances to a reservation on one agent. */
 export function keepsData(spec: RunSpec): boolean {
   return isPod(spec) ? spec.volumes.some((volume) => 'persistent' in volume) : isResident(spec);
 }

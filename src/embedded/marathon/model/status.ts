@@ -66,9 +66,9 @@ const order: readonly Condition[] = [
 ];
 
 /**
- * The condition of a pod's instance. While any container runs, containers that have ended don't count: the instance
- * ends with the last of them. Source: Instance.InstanceState of Marathon, which calls an instance failed with its first
- * container.
+ * Combines the conditions of a pod's containers. While any container runs, those that have ended don't count, so the
+ * instance ends with its last container. Source: Instance.InstanceState of Marathon, which however calls an instance
+ * failed as soon as one container has failed.
  */
 export function conditionOfTasks(tasks: readonly InstanceTask[]): Condition {
   const all = tasks.map(({ status }): Condition => (status ? conditionOf(status) : 'Provisioned'));

@@ -43,7 +43,7 @@ export function labelsOf(labels: AppLabels | undefined): Labels | undefined {
   return entries.length > 0 ? { labels: entries.map(([key, value]) => ({ key, value })) } : undefined;
 }
 
-/** One entry per protocol; where a mapping has no host port, one per protocol and network. */
+/** Lists the ports for service discovery: one entry for each protocol and, without a host port, for each network. */
 function discoveryPorts(app: AppDefinition, hostPorts: HostPorts): DiscoveryPort[] {
   const port = (number: number, protocol: string, name: string | undefined, labels: AppLabels): DiscoveryPort =>
     defined<DiscoveryPort>({ number, name, protocol, labels: labelsOf(labels) });
@@ -65,7 +65,9 @@ function discoveryPorts(app: AppDefinition, hostPorts: HostPorts): DiscoveryPort
   });
 }
 
-/** Mappings that take a host port, with its number. A container port of 0 means the same number. */
+/**
+ * Returns the mappings that have a host port, with the allocated number. A container port of 0 gets that number too.
+ */
 function boundMappings(
   container: AppContainer | undefined,
   hostPorts: HostPorts,
@@ -77,7 +79,10 @@ function boundMappings(
   });
 }
 
-/** Persistent volumes are resources and not included here; external ones need an agent with a volume driver. */
+/**
+ * Converts an app's volumes, except for persistent ones, which Mesos treats as resources. External volumes need an
+ * agent with a volume driver.
+ */
 function volumesOf(app: AppDefinition, volumes: readonly AppVolume[]): Volume[] {
   return volumes.flatMap((volume): Volume[] => {
     if ('hostPath' in volume)
@@ -212,10 +217,11 @@ export function urisOf(fetch: readonly Artifact[]): CommandInfo['uris'] {
 function commandInfo(app: AppDefinition, host: string, hostPorts: HostPorts, context: TaskContext): CommandInfo {
   const { cmd, args, fetch, user, container } = app;
   const hasArgs = args.length > 0;
-  const value = hasArgs ? (container ? undefined : args[0]) : cmd;
+  // With a container, the arguments go to its entry point. Without one, the first argument is the program.
+  const program = container ? undefined : args[0];
   return defined<CommandInfo>({
     shell: cmd !== undefined && !hasArgs,
-    value,
+    value: hasArgs ? program : cmd,
     arguments: hasArgs ? [...args] : undefined,
     environment: { variables: taskEnvironment(app, host, hostPorts, context) },
     uris: urisOf(fetch),
@@ -295,7 +301,7 @@ function checkInfo(app: AppDefinition, hostPorts: HostPorts): CheckInfo | undefi
   return { type: 'HTTP', ...timing, http: { port, ...(path !== undefined && { path }) } };
 }
 
-/** The task with its executor: the agent's own for commands, or a program at a path. */
+/** Returns the task's fields for its executor: Mesos' command executor, or a custom program at a path. */
 function withExecutor(
   app: AppDefinition,
   command: CommandInfo,
@@ -324,7 +330,9 @@ function withExecutor(
   };
 }
 
-/** Mesos takes infinity for an unlimited resource, which JSON can't express: it is left out. */
+/**
+ * Converts resource limits. An unlimited resource is left out, since Mesos expects infinity, which JSON can't express.
+ */
 export function limitsOf(given: AppDefinition['resourceLimits']): TaskInfo['limits'] {
   const limits: Record<string, { value: number }> = {};
   for (const name of ['cpus', 'mem'] as const) {

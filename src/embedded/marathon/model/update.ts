@@ -16,13 +16,13 @@ import { keepsData, type RunSpec } from './run-spec.ts';
  * Marathon.
  */
 
-/** What reading a body depends on besides the body. */
+/** The settings and the state that are needed to interpret a request body. */
 export interface ReadContext {
   readonly config: ModelConfig;
   /** The current tree: it determines roles, and has the definitions to be updated. */
   readonly root: Group;
   readonly now: Timestamp;
-  /** `?force=true`: an app that keeps data may also change its role. */
+  /** With `?force=true`, an app with persistent volumes may change its role. */
   readonly force?: boolean;
 }
 
@@ -79,10 +79,12 @@ export function readAppUpdates(
 
 /** How an update is applied. */
 export interface UpdateMode {
-  /** False: the body is a complete definition, and absent fields get their defaults. */
+  /** If false, the body is a complete definition, and absent fields get their defaults. */
   readonly partial: boolean;
-  /** False (PATCH): an app that does not exist is refused. */
+  /** If false, as for PATCH, updating an app that doesn't exist is an error. */
   readonly create: boolean;
+  /** Looks up an earlier version of the app, for a body of the form `{"version"}`. */
+  readonly findVersion?: (id: PathId, version: Timestamp) => AppDefinition | undefined;
 }
 
 /** The version that an update restores, if any. The caller loads it before calling {@link updateApp}. */
@@ -90,7 +92,7 @@ export function versionToRestore(update: RawAppUpdate): Timestamp | undefined {
   return update.version;
 }
 
-/** Refuses another role for what keeps data, unless that is forced. */
+/** Reports a change of role as an error for an app or pod with persistent volumes, unless the request is forced. */
 export function roleChangeErrors(context: ReadContext, id: PathId, to: RunSpec): FieldErrors[] {
   const from = getSpec(context.root, id);
   return from && keepsData(from) && !context.force ? validateRoleChange(from.role, to.role) : [];
@@ -102,22 +104,24 @@ function rawOf(app: AppDefinition): RawApp {
   return raw;
 }
 
-/** Fields of the update replace those of the app as a whole; these two are removed unless the update has them. */
+/**
+ * Each field of the update replaces the app's field as a whole. `executorResources` and `resourceLimits` are removed
+ * unless the update repeats them.
+ */
 function merged(app: AppDefinition, update: RawAppUpdate): RawApp {
   const { executorResources: _e, resourceLimits: _l, ...kept } = rawOf(app);
   return { ...kept, ...update, id: app.id };
 }
 
 /**
- * The definition after an update of `id`. A body of `{"version"}` restores that version of an existing app, which
- * `versions` looks up; if it returns undefined, the update is refused. Versions are stamped later, see versions.ts.
+ * Applies an update to the app `id`, and returns its new definition. A body of the form `{"version"}` restores that
+ * version of an existing app, and fails if the version is unknown. Versions are stamped later, see versions.ts.
  */
 export function updateApp(
   id: PathId,
   update: RawAppUpdate,
   mode: UpdateMode,
   context: ReadContext,
-  versions: (id: PathId, version: Timestamp) => AppDefinition | undefined,
 ): Result<AppDefinition> {
   const existing = getApp(context.root, id);
   if (!existing) {
@@ -127,7 +131,7 @@ export function updateApp(
   }
   const restored = mode.partial ? versionToRestore(update) : undefined;
   if (restored !== undefined) {
-    const app = versions(id, restored);
+    const app = mode.findVersion?.(id, restored);
     return app ? good(app) : refusal(problems.unknownApp(id));
   }
   const { version: _, ...raw } = update;

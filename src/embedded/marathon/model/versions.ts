@@ -31,7 +31,7 @@ const comparedInPods = [
   'linuxInfo',
 ] as const satisfies readonly (keyof PodDefinition)[];
 
-/** Pods use the same names. */
+/** The fields whose order doesn't matter in comparisons. Pods use the same field names as apps. */
 const unordered: ReadonlySet<string> = new Set(appRows.flatMap(([name, { unordered }]) => (unordered ? name : [])));
 
 function differs<T extends RunSpec>(from: T, to: T, names: readonly (string & keyof T)[]): boolean {
@@ -64,9 +64,9 @@ function quietFields(spec: RunSpec): unknown {
 }
 
 /**
- * The target tree with versions by what changed: if the configuration is new or changed, all three are `now`; if only
- * the number of instances has changed, version and lastScalingAt; otherwise they stay. Definitions from {@link
- * restarted} at `now` stay too.
+ * Sets the versions in the target tree by what has changed. A new or changed configuration gets `now` as its `version`,
+ * `lastScalingAt` and `lastConfigChangeAt`. A change of only the number of instances gets `now` for the first two.
+ * Other definitions keep their versions, as do those that were marked as restarted at `now`.
  */
 export function stampVersions(from: Group, to: Group, now: Timestamp): Group {
   const stamped = new Map<RunSpec, RunSpec>();
@@ -79,11 +79,11 @@ function stamp(before: RunSpec | undefined, spec: RunSpec, now: Timestamp): RunS
     return { ...spec, version: now, versionInfo: { lastScalingAt: now, lastConfigChangeAt: now } };
   if (before.instances !== spec.instances)
     return { ...spec, version: now, versionInfo: { ...before.versionInfo, lastScalingAt: now } };
-  // A new definition has `now` in all three; a restart keeps the last scaling.
+  // Recognise a restart: it has `now` as its version and last config change, but keeps the time of the last scaling.
   const { lastScalingAt, lastConfigChangeAt } = spec.versionInfo;
   if (spec.version === now && lastConfigChangeAt === now && lastScalingAt === before.versionInfo.lastScalingAt)
     return spec;
-  // Changes of other fields are applied with the next version.
+  // Fields that need no restart are taken over without a new version.
   if (sameJson(quietFields(before), quietFields(spec))) return before;
   return { ...spec, version: before.version, versionInfo: before.versionInfo };
 }

@@ -10,12 +10,12 @@ import type { Logger } from '../../../support/logger.ts';
 import { type RuntimeConfiguration, stateFolders } from './state.ts';
 
 /**
- * Copies of the whole state in a file: gzipped lines, one document each. The format is our own, like the layout in
- * ZooKeeper; archives of a real Marathon can't be read.
+ * Backs up and restores Marathon's whole state. A backup is a gzipped file with one JSON document a line. The format is
+ * devcluster's own, like the layout in ZooKeeper, so upstream Marathon's archives can't be read.
  */
 
 interface StoredDocument {
-  /** On the first line, except in backups of the first two releases. */
+  /** The build that wrote the backup. Only the first line has it, and backups of the first two releases lack it. */
   readonly writtenBy?: Build;
   /** Relative to the base of the state. */
   readonly path: string;
@@ -51,7 +51,7 @@ async function writeBackup(reader: StateReader, uri: string): Promise<number> {
     // Folders have no content.
     if (!data || data.length === 0) continue;
     const text = data[0] === 0x1f && data[1] === 0x8b ? await promisify(gunzip)(data) : data;
-    // One is enough, and a line of its own would be refused by the first releases.
+    // The build is added to the first document, because the first releases would reject a line of its own.
     const stamp = lines.length === 0 ? { writtenBy: thisBuild() } : {};
     lines.push(
       JSON.stringify({ ...stamp, path, document: JSON.parse(text.toString('utf8')) } satisfies StoredDocument),
@@ -82,8 +82,8 @@ async function readBackup(uri: string): Promise<StoredDocument[]> {
 }
 
 /**
- * Carries out the backup and restore that the last leader left to the next one. A failure is logged and not retried:
- * the existing state is better than none. Closes the writer.
+ * Runs the backup and the restore that DELETE /v2/leader requested from the next leader, and closes the writer. A
+ * failure is logged and not retried, because leading with the existing state is better than not leading.
  */
 export async function carryOut(
   { backup, restore }: RuntimeConfiguration,
@@ -114,7 +114,7 @@ export async function carryOut(
 async function replaceState(reader: StateReader, writer: StateWriter, uri: string): Promise<number> {
   const documents = await readBackup(uri);
   const wanted = new Set(documents.map(({ path }) => path));
-  // Nodes with a name of one digit are folders of others.
+  // A znode whose name is one hexadecimal digit is a bucket, not a document.
   for (const path of await storedPaths(reader)) if (!wanted.has(path) && !/\/[0-9a-f]$/.test(path)) writer.remove(path);
   for (const { path, document } of documents) writer.put(path, document);
   return documents.length;

@@ -7,7 +7,7 @@ import type { RunSpec } from '../model/run-spec.ts';
 /**
  * What Marathon keeps in ZooKeeper, below `<zk path>/state`. Documents are JSON, gzipped when they are large; `<b>` is
  * one hexadecimal digit drawn from the id, so that no folder gets too many children; versions are milliseconds since
- * 1970. The layout is this program's own, not the one of the original.
+ * 1970. The layout is this program's own, not that of upstream Marathon.
  *
  *   writer                          who wrote last, with its version and commit, and which batch it was
  *   framework                       {"id", "master"}: the framework's id and that of the master it registered with
@@ -23,8 +23,8 @@ import type { RunSpec } from '../model/run-spec.ts';
  */
 
 /**
- * Checks documents from ZooKeeper before they are used. Any client can write there, and a leader that failed because of
- * an invalid one would be followed by others that fail in the same way.
+ * The guards below check documents from ZooKeeper before they are used. Any client can write there, and an invalid
+ * document that crashed one leader would crash every later one too.
  */
 
 /** A group as stored: its apps and pods only by version. */
@@ -37,11 +37,15 @@ export interface StoredGroup {
   readonly enforceRole?: boolean;
 }
 
+/** A running deployment. Its property names are a stored format, and must not change. */
 export interface StoredDeployment {
   readonly id: string;
   readonly version: Timestamp;
+  /** The version of the tree before the deployment. */
   readonly original: Timestamp;
+  /** The version of the tree that the deployment leads to. */
   readonly target: Timestamp;
+  /** The ids of the instances that scaling down must kill, by app (upstream's `sentencedToDeath`). */
   readonly sentenced: Readonly<Record<PathId, readonly string[]>>;
 }
 
@@ -67,7 +71,7 @@ const optional =
 const anything: Is = () => true;
 
 type RequiredKeys<T> = { [K in keyof T]-?: undefined extends T[K] ? never : K }[keyof T];
-/** The check for each member that is always present, and for some optional ones. */
+/** Has a guard for every required property of `T`, and may have guards for optional ones. */
 type Members<T> = { readonly [K in RequiredKeys<T>]: Is } & { readonly [K in keyof T]?: Is };
 
 function objectOf<T>(members: Members<T>): (json: unknown) => json is T {
@@ -181,7 +185,7 @@ const isPod = objectOf<PodDefinition>({
   volumes: listOf(record),
 });
 
-/** A check for the definition of this app or pod in this version, in milliseconds since 1970. */
+/** Returns a guard for the definition of the app or pod `id` in `version` (milliseconds since 1970). */
 export function isSpecOf(id: PathId, version: number): (json: unknown) => json is RunSpec {
   return (json): json is RunSpec =>
     (isApp(json) || isPod(json)) && json.id === id && Date.parse(json.version) === version;

@@ -14,7 +14,7 @@ export interface OpenStoreOptions {
   options: MarathonOptions;
   client: ZooKeeperClient;
   acl: readonly Acl[];
-  /** Unique among all leaders, present and past. */
+  /** An id that no other leader, present or past, has used. */
   leaderId: string;
   /** Milliseconds since 1970. */
   now: () => number;
@@ -27,12 +27,15 @@ export interface OpenStore {
   readonly store: StateStore;
   /** The state that the last leader left. */
   readonly loaded: LoadedState;
-  /** For the record of what happened, which has documents of its own. */
+  /** The stored activity log, and the writer for its documents. */
   readonly activity: { stored: StoredActivity; writer: Pick<StateWriter, 'put' | 'remove'> };
   close(): void;
 }
 
-/** Takes over the right to write, carries out what the last leader left to the next one, and reads the state. */
+/**
+ * Fences off earlier leaders from writing, and loads the state. If the previous leader requested a backup or a restore,
+ * that runs first and the state is loaded again.
+ */
 export async function openStore(input: OpenStoreOptions): Promise<OpenStore> {
   const { options, client, acl, log } = input;
   const writerId = `${input.leaderId} ${describeBuild(thisBuild())}`;

@@ -10,11 +10,11 @@ import { createTreeReader, readDocument, type TreeReader } from './tree.ts';
 
 export interface StoredFramework {
   readonly id: string;
-  /** The id of the master that it registered with last; another master knows fewer tasks at first. */
+  /** The id of the master that Marathon last subscribed to. A different master knows fewer tasks at first. */
   readonly master?: string;
 }
 
-/** What the next leader does before it begins. */
+/** The backup and the restore that the next leader runs before it starts scheduling. */
 export interface RuntimeConfiguration {
   /** `file://` URI to back the state up to. */
   readonly backup?: string;
@@ -106,7 +106,7 @@ export async function loadState(reader: StateReader, now: Timestamp, onDamage: O
   };
 }
 
-/** A folder's children, which are added to `existing`. */
+/** Lists a folder's children, and adds their paths to `existing`. */
 async function list(reader: StateReader, folder: string, existing: Set<string>): Promise<string[]> {
   const names = await reader.children(folder);
   for (const name of names) existing.add(`${folder}/${name}`);
@@ -148,7 +148,7 @@ async function newestRoot(tree: TreeReader, versions: readonly number[]): Promis
   return undefined;
 }
 
-/** The plan of a deployment that was running; undefined when one of its two trees is gone. */
+/** Plans a stored deployment again from its two trees. Returns undefined if one of them is missing. */
 async function planAgain(tree: TreeReader, deployment: StoredDeployment): Promise<DeploymentPlan | undefined> {
   const { id, version, sentenced } = deployment;
   const [original, target] = await Promise.all([
@@ -170,7 +170,7 @@ function present<T>(values: readonly (T | undefined)[]): T[] {
   return values.filter((value) => value !== undefined);
 }
 
-/** The version in a node's name, in milliseconds since 1970; undefined for other names. */
+/** Parses the version in a znode's name, in milliseconds since 1970. Returns undefined for other names. */
 function versionOf(name: string): number | undefined {
   const version = /^\d{1,16}$/.test(name) ? Number(name) : Number.NaN;
   return Number.isNaN(new Date(version).getTime()) ? undefined : version;

@@ -15,7 +15,7 @@ import { appPath, bucketPath, createTreeReader, hasGroup, readDocument, rootPath
 /** Whether a version of an app, or of the root (`/`), is still needed. */
 type IsInUse = (id: PathId, version: Timestamp) => boolean;
 
-/** The writes of a leader. Large changes are stored piece by piece, in the order of the calls. */
+/** The writes of a leader. They reach ZooKeeper in the order of the calls, and a large change takes several batches. */
 export interface StateChanges {
   saveFramework(framework: StoredFramework): void;
   /** Encodes the plan's target and its new definitions. @throws DocumentTooLarge */
@@ -37,11 +37,11 @@ export interface StateChanges {
 /** The store of a leader: writes changes, and reads old versions. */
 export interface StateStore extends StateChanges {
   removeFramework(): void;
-  /** Leaves work to the next leader, to be done before anything else. */
+  /** Requests a backup or a restore, which the next leader runs before anything else. */
   saveRuntime(configuration: RuntimeConfiguration): void;
   /** Resolves when everything saved so far is stored. */
   flushed(): Promise<void>;
-  /** Newest first. */
+  /** Returns the stored versions of an app or a pod, newest first. */
   appVersions(id: PathId): Timestamp[];
   /** Versions of the tree that contain the group, newest first. */
   groupVersions(id: PathId): Promise<Timestamp[]>;
@@ -79,7 +79,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
   const tree = createTreeReader(reader);
   /** Encoded definitions and trees that are about to be written. */
   const encoded = new Map<RunSpec | Group, Buffer>();
-  // Deployments whose target wasn't stored when the last leader ended.
+  // Remove the deployments that couldn't be loaded, as when the previous leader died before it stored their target.
   const deployments = new Set(loaded.deployments.map(({ id }) => `deployments/${id}`));
   for (const path of loaded.existing)
     if (path.startsWith('deployments/') && !deployments.has(path)) writer.remove(path);
@@ -111,7 +111,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
         writer.write(path, encoded.get(spec) ?? writer.encode(path, spec));
         removeOldVersions(writer, versions, spec.id, isInUse);
       }
-      // Written before its target: the change only counts once that is stored too.
+      // The deployment is written before its target tree, because writing the tree is what commits the change.
       if (steps.length > 0) {
         const deployment = { id, version, original: original.version, target: target.version, sentenced };
         writer.put(`deployments/${id}`, deployment satisfies StoredDeployment);
@@ -174,7 +174,7 @@ function removeOldVersions(writer: StateWriter, { ofApps, most }: Versions, id: 
   while (versions.length > most && !isInUse(id, timestamp(versions[0]!))) writer.remove(appPath(id, versions.shift()!));
 }
 
-/** Also removes the apps that only these versions had. */
+/** Removes the oldest versions of the tree, and the definitions of deleted apps that no remaining version contains. */
 function removeOldRoots(writer: StateWriter, { ofApps, ofRoot, deleted, most }: Versions, isInUse: IsInUse): void {
   while (ofRoot.length > most && !isInUse('/', timestamp(ofRoot[0]!))) writer.remove(`roots/${ofRoot.shift()}`);
   const oldest = ofRoot[0] ?? 0;

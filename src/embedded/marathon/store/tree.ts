@@ -43,7 +43,7 @@ export function createTreeReader(reader: StateReader, onDamage?: (path: string, 
   };
 }
 
-/** Undefined if it doesn't exist or is damaged. */
+/** Reads and validates one document. Returns undefined if it doesn't exist, may not be read, or is invalid. */
 export async function readDocument<T>(
   reader: StateReader,
   path: string,
@@ -60,7 +60,7 @@ export async function readDocument<T>(
 
 type Specs = Readonly<Record<PathId, RunSpec>>;
 
-/** Kept by group, since most groups are the same in the next tree. */
+/** Caches the versions of each group's members, because most groups are unchanged in the next tree. */
 const storedVersions = new WeakMap<Specs, Readonly<Record<PathId, number>>>();
 
 function versionsOf(specs: Specs): Readonly<Record<PathId, number>> {
@@ -72,7 +72,7 @@ function versionsOf(specs: Specs): Readonly<Record<PathId, number>> {
   return versions;
 }
 
-/** A group without its definitions, which are separate documents. */
+/** Converts a group to its stored form, which refers to apps and pods by version: they are separate documents. */
 export function storedGroup(group: Group): StoredGroup {
   const groups = Object.values(group.groups);
   return {
@@ -105,7 +105,7 @@ export function bucketPath(folder: string, name: string): string {
   return `${folder}/${bucketOf(name)}/${name}`;
 }
 
-/** One hexadecimal digit. */
+/** Hashes a name to one of 16 buckets, which is named by a hexadecimal digit. */
 function bucketOf(name: string): string {
   let hash = 0;
   for (let i = 0; i < name.length; i++) hash = (hash * 31 + name.charCodeAt(i)) | 0;

@@ -22,7 +22,7 @@ import { type ContainerTask, holdsNothing, type Instance } from '../instance.ts'
  * core/appinfo/impl/AppInfoBaseData.scala of Marathon.
  */
 
-/** A pod's state, besides its definition. */
+/** What the API shows about a pod in addition to its definition. */
 export interface PodState {
   readonly instances: readonly Instance[];
   /** The definition with which an instance was launched. */
@@ -47,7 +47,7 @@ function healthEndpoint({ healthCheck }: PodContainer): string | undefined {
   return (healthCheck?.http ?? healthCheck?.tcp)?.endpoint;
 }
 
-/** The original's order: endpoints with a host port first, the one of the health check last. */
+/** Lists endpoints in upstream's order: those with a host port first, and the health check's endpoint last. */
 function endpointsOf(container: PodContainer, task: ContainerTask): PodEndpointStatus[] {
   if (terminal(task)) return [];
   const { endpoints = [] } = container;
@@ -88,8 +88,9 @@ function healthCondition(
 function terminationOf(status: TaskStatus | undefined): PodContainerStatus['termination'] {
   if (!status || !isTerminal(status.state)) return undefined;
   const code = /exited with status (\d+)/.exec(status.message ?? '')?.[1];
+  const impliedCode = status.state === 'TASK_FINISHED' ? 0 : undefined;
   return defined<NonNullable<PodContainerStatus['termination']>>({
-    exitCode: code === undefined ? (status.state === 'TASK_FINISHED' ? 0 : undefined) : Number(code),
+    exitCode: code === undefined ? impliedCode : Number(code),
     message: status.message,
   });
 }
@@ -184,7 +185,7 @@ function podInstanceStatus(pod: PodDefinition, instance: Instance): PodInstanceS
   });
 }
 
-/** The last failure, for as long as its instance is known. */
+/** Builds the termination history, which has only the pod's last failure, and only while that instance exists. */
 function terminations({ lastFailure, instances }: PodState): PodTermination[] {
   if (!lastFailure) return [];
   const { taskId, timestamp, message, state } = lastFailure;
@@ -216,11 +217,12 @@ export function podStatus(pod: PodDefinition, state: PodState): PodStatus {
   const shown = state.instances.filter(({ condition, placement }) => !(condition === 'Scheduled' && !placement));
   const instances = shown.map((instance) => podInstanceStatus(state.definitionOf(instance), instance));
   const stable = instances.filter(({ status }) => status === 'STABLE').length;
+  const stability = stable >= pod.instances ? 'STABLE' : 'DEGRADED';
   const statusSince = instances.reduce((latest, each) => (each.statusSince > latest ? each.statusSince : latest), '');
   return {
     id: pod.id,
     spec: serialisePod(pod),
-    status: state.terminating ? 'TERMINAL' : stable >= pod.instances ? 'STABLE' : 'DEGRADED',
+    status: state.terminating ? 'TERMINAL' : stability,
     statusSince: statusSince || state.now,
     instances,
     terminationHistory: terminations(state),

@@ -144,7 +144,7 @@ function healthCheck(
 
 const rounded = (value: number) => Math.round(value * 1000) / 1000;
 
-/** Distributes the matched scalars over the containers. */
+/** Returns a function that takes the given amounts out of the matched scalars, for the executor or one container. */
 function createShares(resources: readonly Resource[]) {
   const left = resources
     .filter(({ scalar, disk }) => scalar && !disk?.persistence)

@@ -5,7 +5,7 @@ import type { FieldErrors } from '../../../../protocols/marathon/types.ts';
 import { sameJson } from '../../../../support/same-json.ts';
 import { keepsData, resourcesOf, wantedHostPorts } from '../run-spec.ts';
 
-/** Refuses changes that would leave the reservations of a pod with data behind. */
+/** Finds the changes to a pod with persistent volumes that wouldn't fit its existing reservations. */
 export function validatePodChange(from: PodDefinition, to: PodDefinition): FieldErrors[] {
   if (!keepsData(from) && !keepsData(to)) return [];
   const errors = createErrors();
