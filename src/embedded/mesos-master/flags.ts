@@ -7,15 +7,15 @@ import { FlagError, parseDuration } from '../../support/flags.ts';
 import type { ClusterSettings } from './core/model.ts';
 
 /**
- * With the common ones, the tables here have every flag of the real master. Durations are milliseconds. Source:
- * src/master/flags.cpp of Apache Mesos and a recorded /flags.
+ * The tables in this file, together with the flags that masters and agents share, cover every flag of the upstream
+ * master. Durations are in milliseconds. Source: src/master/flags.cpp of Apache Mesos and a recorded /flags.
  */
 const serverFlags = {
-  /** Undefined: it leads without an election. */
+  /** Without this flag, the master leads without an election. */
   zk: optional('zk', parseZkUrl),
   /** How many masters are a majority. */
   quorum: optional('quorum', integer(1)),
-  /** 0: any free one. */
+  /** Port 0 means any free port. */
   port: flag('port', '5050', integer(0, 65535)),
   advertisePort: optional('advertise_port', integer(1, 65535)),
   cluster: optional('cluster', String),
@@ -108,7 +108,7 @@ export function parseMasterFlags(argv: readonly string[], env: Readonly<Record<s
       (given.agent_reregister_timeout === undefined ? readSettings(env).agentReturnMs : undefined) ??
       settings.agentReregisterTimeoutMs,
     settings: { ...settings, weights } satisfies ClusterSettings,
-    /** As /flags shows them. */
+    /** All flags as text, as GET /flags shows them. */
     shown: withoutPassword(shown({ hostname: common.hostname })),
   };
 }

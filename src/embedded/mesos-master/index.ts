@@ -27,7 +27,13 @@ import { openFileRegistry } from './registry/file.ts';
 import type { Registry } from './registry/records.ts';
 import { openSharedRegistry } from './registry/shared.ts';
 
-/** The state of a master, leading or not. */
+/**
+ * The entry point of the embedded Mesos master, which has the flags, ports, endpoints and election znodes of the
+ * upstream master. Every master of a cluster serves HTTP (`http/`) and joins an election in ZooKeeper. The elected one
+ * reads the registry of agents (`registry/`) and manages the cluster (leader.ts); the others redirect clients to it.
+ */
+
+/** The state of one master, whether it leads or not. */
 interface Master {
   readonly context: ServiceContext;
   readonly flags: MasterFlags;
@@ -35,18 +41,21 @@ interface Master {
   readonly life: Lifecycle;
   /** Seconds since 1970. */
   readonly startTime: number;
-  /** Host names that requests may name, in lower case. */
+  /** The names that the HTTP server accepts in the Host header, in lower case. */
   readonly hostNames: string[];
+  /** The id and address that this master advertises. */
   info: MasterInfo;
   /** The leading master, if known. */
   leaderInfo: MasterInfo | undefined;
   /** Set while this master leads. */
   leader: Leader | undefined;
+  /** When this master was elected, in seconds since 1970. */
   electedTime: number | undefined;
+  /** Undefined for a master without ZooKeeper. */
   election: Election | undefined;
 }
 
-/** A Mesos master: the flags, ports, endpoints and znodes of the real one. */
+/** Starts one master. The service is ready once it leads, or knows which other master does. */
 export const start: StartService = async (context) => {
   const { log } = context;
   const flags = parseMasterFlags(context.argv, context.env);
@@ -55,7 +64,7 @@ export const start: StartService = async (context) => {
   const http = await createServer(master);
   const port = await http.listen(flags.port, flags.ip, context.network);
   scope.defer(() => http.close());
-  // With port 0 the system chose one.
+  // With `--port=0`, the port to advertise is only known now.
   master.info = describe(flags, master.info.id, port);
 
   findLeader(master);
@@ -66,7 +75,7 @@ export const start: StartService = async (context) => {
 function createMaster(context: ServiceContext, flags: MasterFlags): Master {
   const { clock, log } = context;
   const scope = createScope();
-  const master: Master = {
+  return {
     context,
     flags,
     scope,
@@ -79,7 +88,6 @@ function createMaster(context: ServiceContext, flags: MasterFlags): Master {
     electedTime: undefined,
     election: undefined,
   };
-  return master;
 }
 
 async function createServer(master: Master): Promise<HttpServer> {
@@ -127,14 +135,14 @@ function describe(flags: MasterFlags, id: string, boundPort: number): MasterInfo
   return flags.domain ? { ...identity, domain: flags.domain } : identity;
 }
 
-/** An address for others, if the server listens on all addresses. */
+/** Returns `ip`, or the address of a network interface if the server listens on all addresses. */
 function reachable(ip: string): string {
   if (ip !== '0.0.0.0') return ip;
   const addresses = Object.values(networkInterfaces()).flat();
   return addresses.find((address) => address?.family === 'IPv4' && !address.internal)?.address ?? '127.0.0.1';
 }
 
-/** Leads at once without ZooKeeper, else takes part in the election. It is ready when it leads or knows the leader. */
+/** Joins the election in ZooKeeper. A master without ZooKeeper leads at once. */
 function findLeader(master: Master): void {
   const { context, flags, info, life } = master;
   if (!flags.zk) {
@@ -164,6 +172,7 @@ function findLeader(master: Master): void {
   );
 }
 
+/** Recovers the registry after this master was elected, and starts managing the cluster. */
 async function lead(master: Master): Promise<void> {
   const { context, flags, info, scope, life } = master;
   const { clock, appClock = clock, random, log } = context;
@@ -196,7 +205,7 @@ async function lead(master: Master): Promise<void> {
   life.markReady();
 }
 
-/** Masters share a registry in ZooKeeper; one without ZooKeeper has a file. */
+/** Opens the registry that the masters share in ZooKeeper. A master without ZooKeeper uses a file. */
 function openRegistry({ context, flags, election, info, life }: Master): Promise<Registry> {
   const { network, clock, log } = context;
   const { zk, workDir, quorum } = flags;
@@ -214,6 +223,7 @@ function openRegistry({ context, flags, election, info, life }: Master): Promise
   });
 }
 
+/** Adds a name that the HTTP server accepts in the Host header. */
 function allowHost({ hostNames }: Master, hostname: string): void {
   const name = hostname.toLowerCase();
   if (!hostNames.includes(name)) hostNames.push(name);

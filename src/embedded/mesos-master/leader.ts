@@ -23,53 +23,61 @@ import {
   heartbeatMs,
   type OpenStream,
   openSubscriber,
+  type Subscriber,
   type Subscribers,
   startHeartbeat,
 } from './subscribers.ts';
 import { getState, operatorEvent } from './views/v1.ts';
 
+/**
+ * Connects the leading master's core to the outside world. The core (`core/`) is a set of synchronous functions that
+ * change one record of the cluster. This file feeds it with subscriptions, messages and timers, sends its events to
+ * frameworks, agents and operators, and saves changed agents in the registry.
+ */
+
 export interface LeaderOptions {
   settings: ClusterSettings;
   master: MasterInfo;
   registry: Registry;
-  /** How long to wait for the agents in the registry. */
+  /** How long the agents in the registry have to reregister before they are marked as unreachable. */
   agentReturnMs: number;
   maxOperatorStreams: number;
   clock: Clock;
-  /** The clock for that wait and for the deadlines of frameworks, which the fixture may advance. */
+  /** The clock for `agentReturnMs` and for the deadlines of frameworks and offers. Tests may advance it. */
   appClock: Clock;
   random: () => number;
   log: Logger;
-  /** Whether this master would notice a new leader. */
+  /** Whether this master is connected to ZooKeeper, and so would notice if another one was elected. */
   inTouch: () => boolean;
-  /** Called with the host names of agents, to be allowed in requests. */
+  /** Called with each agent's host name, which the HTTP server then accepts in the Host header. */
   onHostname: (hostname: string) => void;
 }
 
 /**
- * A leading master: the core with the connections of its subscribers, its timer and its registry. Change the cluster only by
- * `act` or one of the functions below, so that the consequences (an allocation, the next deadline) are handled once at
- * the end.
+ * The state of the leading master. Change `cluster` only through the functions of this file, such as `applyInput`: they
+ * also save the registry, run the allocator and set the timers.
  */
 export interface Leader {
   readonly options: LeaderOptions;
   readonly cluster: Cluster;
   readonly subscribers: Subscribers;
-  /** Increases with every change of the cluster, which makes cached answers invalid. */
+  /** Increases with every change of the cluster, which invalidates cached responses. */
   revision: number;
   readonly stateWaits: StateWaits;
-  /** Whether a message was sent, so that something visible has changed. */
+  /** Whether the core has sent an event or changed the registry since a deadline's timer last fired. */
   touched: boolean;
-  /** Agents to save in the registry. */
+  /** The ids of the agents whose records must be saved in the registry. */
   readonly unsaved: Set<string>;
   /** The timers for the next deadlines. */
   readonly timers: Record<keyof Wakes, { due: number | undefined; cancel: Cancel }>;
-  /** Ends the wait for the last leader's agents. */
+  /** Cancels the wait for the previous leader's agents. */
   cancelReturn: Cancel;
+  /** Set while a run of the allocator is scheduled. */
   allocation: NodeJS.Immediate | undefined;
   closed: boolean;
 }
 
+/** Starts leading with the agents of the registry. Frameworks and tasks become known as they and the agents subscribe. */
 export function createLeader(options: LeaderOptions): Leader {
   const { clock, appClock, random } = options;
   const sources = { now: clock.now, monotonic: clock.monotonic, appMonotonic: appClock.monotonic, random };
@@ -97,18 +105,19 @@ export function createLeader(options: LeaderOptions): Leader {
   return leader;
 }
 
-/** Gives the last leader's agents time to come back; those that don't are unreachable. */
+/** Gives the previous leader's agents time to reregister, and then marks the missing ones as unreachable. */
 function awaitReturn(leader: Leader): void {
   const { agentReturnMs, appClock, inTouch } = leader.options;
   if (leader.cluster.awaitedAgents.size === 0) return;
   const graceMs = leader.cluster.settings.agentPingTimeoutMs;
   leader.cancelReturn = patientTimer(appClock, agentReturnMs, graceMs, () => {
-    // Without ZooKeeper, agents may have moved to another leader.
+    // While ZooKeeper is unreachable, the agents may have moved to another leader, so wait again.
     if (inTouch()) act(leader, endRecovery);
     else awaitReturn(leader);
   });
 }
 
+/** Routes the core's output to the open streams. `leader` is a getter, since the effects are created first. */
 function effectsOf(leader: () => Leader): Effects {
   return {
     toFramework(id, event) {
@@ -147,30 +156,43 @@ function effectsOf(leader: () => Leader): Effects {
   };
 }
 
-/** Applies `input` to the cluster, and handles the consequences. */
+/** Runs a function that changes the cluster, and then processes the follow-up work. */
 export function act<T>(leader: Leader, input: (cluster: Cluster) => T): T {
   const result = input(leader.cluster);
   settle(leader);
   return result;
 }
 
-/** @param changed whether anything visible may have changed */
+/**
+ * Does the work that follows every input.
+ * @param changed whether anything that clients can see may have changed
+ */
 function settle(leader: Leader, changed = true): void {
   if (leader.closed) return;
-  const { cluster, options } = leader;
   if (changed) leader.revision++;
   leader.stateWaits.announce();
-  for (const id of leader.unsaved) options.registry.save(id, recordOf(cluster, id));
-  leader.unsaved.clear();
-  if (cluster.allocation === 'now')
-    leader.allocation ??= setImmediate(() => {
-      leader.allocation = undefined;
-      if (!leader.closed) settle(leader, allocate(cluster).length > 0);
-    });
-  arm(leader);
+  saveChangedAgents(leader);
+  if (leader.cluster.allocation === 'now') scheduleAllocation(leader);
+  scheduleDeadlines(leader);
 }
 
-function arm(leader: Leader): void {
+function saveChangedAgents({ cluster, options, unsaved }: Leader): void {
+  for (const id of unsaved) options.registry.save(id, recordOf(cluster, id));
+  unsaved.clear();
+}
+
+/** Runs the allocator at the end of this turn of the event loop, so that several inputs share one round of offers. */
+function scheduleAllocation(leader: Leader): void {
+  leader.allocation ??= setImmediate(() => {
+    leader.allocation = undefined;
+    if (leader.closed) return;
+    const offers = allocate(leader.cluster);
+    settle(leader, offers.length > 0);
+  });
+}
+
+/** Sets one timer on each clock for the core's next deadline. */
+function scheduleDeadlines(leader: Leader): void {
   const { cluster } = leader;
   const { clock, appClock } = leader.options;
   cluster.expected = nextWakes(cluster);
@@ -194,73 +216,83 @@ function setTimer(leader: Leader, which: keyof Wakes, clock: Clock): void {
   });
 }
 
-/** Subscribes a framework's scheduler, or tells it why that isn't possible. */
+/** Subscribes a framework's scheduler. If the subscription is invalid, its stream gets an ERROR event and ends. */
 export function subscribeFramework(leader: Leader, subscription: Subscription, open: OpenStream): void {
   const { cluster, subscribers, options } = leader;
   let frameworkId: string | undefined;
   const subscriber = openSubscriber(open, () => {
-    if (leader.closed || frameworkId === undefined || subscribers.frameworks.get(frameworkId) !== subscriber) return;
-    subscribers.frameworks.delete(frameworkId);
-    const framework = cluster.frameworks.get(frameworkId);
-    if (framework) disconnectFramework(cluster, framework);
-    settle(leader);
+    if (frameworkId !== undefined) handleFrameworkStreamClosed(leader, frameworkId, subscriber);
   });
-  const result = act(leader, () =>
-    subscribe(cluster, subscription, (given) => {
-      frameworkId = given;
-      subscribers.frameworks.set(given, subscriber);
-    }),
-  );
+  const attachStream = (id: string) => {
+    frameworkId = id;
+    subscribers.frameworks.set(id, subscriber);
+  };
+  const result = act(leader, () => subscribe(cluster, subscription, attachStream));
   if ('error' in result) {
     options.log.info(`Refusing subscription of framework '${subscription.info.name}': ${result.error}`);
     subscriber.stream.send({ type: 'ERROR', error: { message: result.error } });
     subscriber.stream.end();
-  } else {
-    options.log.info(`Subscribed framework '${subscription.info.name}'`, { id: result.id });
-    startHeartbeat(subscriber, options.clock);
+    return;
   }
+  options.log.info(`Subscribed framework '${subscription.info.name}'`, { id: result.id });
+  startHeartbeat(subscriber, options.clock);
+}
+
+/** Marks a framework as disconnected, unless a newer stream has replaced the closed one. */
+function handleFrameworkStreamClosed(leader: Leader, frameworkId: string, closed: Subscriber): void {
+  const { cluster, subscribers } = leader;
+  if (leader.closed || subscribers.frameworks.get(frameworkId) !== closed) return;
+  subscribers.frameworks.delete(frameworkId);
+  const framework = cluster.frameworks.get(frameworkId);
+  if (framework) disconnectFramework(cluster, framework);
+  settle(leader);
 }
 
 /**
- * Subscribes an agent, to which messages are sent in `response` once the agent is in the registry: the next leader must
- * know of every agent that has tasks.
+ * Registers an agent, and streams the master's messages to it in `response`. The stream starts only when the agent is
+ * stored in the registry, because the next leader must know of every agent that may have tasks.
  */
 export function connectAgent(leader: Leader, subscription: AgentSubscription, response: ServerResponse): void {
   const { cluster, subscribers, options } = leader;
   let agentId: string | undefined;
   const registered = withResolvers();
-  const subscriber = openSubscriber(
-    (id, onClose) =>
-      holdBack(openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose), registered.promise),
-    () => {
-      subscribers.agentsByStream.delete(subscriber.id);
-      if (leader.closed || agentId === undefined || subscribers.agents.get(agentId) !== subscriber) return;
-      subscribers.agents.delete(agentId);
-      const agent = cluster.agents.get(agentId);
-      if (agent) disconnectAgent(cluster, agent);
-      settle(leader);
-    },
-  );
+  const open: OpenStream = (id, onClose) =>
+    holdBack(openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose), registered.promise);
+  const subscriber = openSubscriber(open, () => {
+    subscribers.agentsByStream.delete(subscriber.id);
+    if (agentId !== undefined) handleAgentStreamClosed(leader, agentId, subscriber);
+  });
+  const attachStream = (id: string) => {
+    agentId = id;
+    subscribers.agents.set(id, subscriber);
+    subscribers.agentsByStream.set(subscriber.id, id);
+  };
   try {
-    const result = act(leader, () =>
-      subscribeAgent(cluster, subscription, (given) => {
-        agentId = given;
-        subscribers.agents.set(given, subscriber);
-        subscribers.agentsByStream.set(subscriber.id, given);
-      }),
-    );
+    const result = act(leader, () => subscribeAgent(cluster, subscription, attachStream));
     options.registry.stored().then(registered.resolve, registered.resolve);
     if ('refused' in result) {
       subscriber.stream.send({ type: 'SHUTDOWN', message: result.refused });
       subscriber.stream.end();
-    } else options.onHostname(result.info.hostname);
+      return;
+    }
+    options.onHostname(result.info.hostname);
   } catch (error) {
     options.log.error('registering an agent failed', { pid: subscription.pid, error: messageOf(error) });
     response.destroy();
   }
 }
 
-/** The same stream, which sends nothing before `ready`. */
+/** Marks an agent as disconnected, unless a newer stream has replaced the closed one. */
+function handleAgentStreamClosed(leader: Leader, agentId: string, closed: Subscriber): void {
+  const { cluster, subscribers } = leader;
+  if (leader.closed || subscribers.agents.get(agentId) !== closed) return;
+  subscribers.agents.delete(agentId);
+  const agent = cluster.agents.get(agentId);
+  if (agent) disconnectAgent(cluster, agent);
+  settle(leader);
+}
+
+/** Wraps a stream so that it sends nothing, and doesn't end, until `ready` resolves. */
 function holdBack(stream: RecordStream, ready: Promise<unknown>): RecordStream {
   return {
     send: (message) => void ready.then(() => stream.send(message)),
@@ -272,7 +304,10 @@ function holdBack(stream: RecordStream, ready: Promise<unknown>): RecordStream {
   };
 }
 
-/** @returns false if the stream is unknown, so that the agent must subscribe again */
+/**
+ * Passes a message to the core, on behalf of the agent that owns the stream.
+ * @returns false if the stream is unknown, so that the agent must subscribe again
+ */
 export function hearAgent(
   leader: Leader,
   streamId: string,
@@ -282,12 +317,12 @@ export function hearAgent(
   const agent = cluster.agents.get(subscribers.agentsByStream.get(streamId) ?? '');
   if (!agent) return false;
   agentMessage(cluster, agent, message);
-  // The answer to a ping changes nothing visible.
+  // A PONG changes nothing that clients can see, so cached responses stay valid.
   if (message.type !== 'PONG') settle(leader);
   return true;
 }
 
-/** Streams events to a client of the operator API. */
+/** Streams the state and then its events to a client of the operator API. At the limit, the oldest stream is ended. */
 export function subscribeOperator(leader: Leader, response: ServerResponse, encoding: Encoding): void {
   const { cluster, options } = leader;
   const { operators } = leader.subscribers;
@@ -315,7 +350,7 @@ export function closeLeader(leader: Leader): void {
   if (leader.allocation) clearImmediate(leader.allocation);
   for (const { stream, stopHeartbeat } of [...frameworks.values(), ...agents.values(), ...operators]) {
     stopHeartbeat();
-    // As in a crash: after a stream that ends properly, Singularity doesn't look for another master.
+    // Abort the stream, as a crash would. After a stream that ends properly, Singularity looks for no other master.
     stream.abort();
   }
 }

@@ -3,14 +3,20 @@ import type { TaskStatus } from '../../protocols/mesos/types.ts';
 import type { Clock } from '../../support/clock.ts';
 import type { ClusterEvent } from './core/model.ts';
 
-/** Lets clients wait for a change of what Mesos-DNS makes names from. */
+/**
+ * Long polling for GET /state: a client such as Mesos-DNS sends the tag of the state that it has, and the response
+ * waits for a change that may affect DNS records.
+ */
 export interface StateWaits {
-  /** Counts an event. Clients don't hear of it before `announce`, when all its consequences are in the state. */
+  /**
+   * Counts a change. `event` is undefined for a change of the registry. Waiting clients aren't notified yet, because
+   * the state may still be incomplete.
+   */
   note(event: ClusterEvent | undefined): void;
   announce(): void;
-  /** Names the present state. */
+  /** Returns a tag that identifies the current state. */
   tag(): string;
-  /** Resolves when the state isn't that of `tag`, or after a while. */
+  /** Resolves as soon as the state's tag differs from `tag`, or after `longestWaitMs`. */
   passed(tag: string): Promise<void>;
   close(): void;
 }
@@ -27,7 +33,7 @@ export function createStateWaits(masterId: string, clock: Clock): StateWaits {
   };
   return {
     note(event) {
-      // A new task has no name before it runs.
+      // A task gets no DNS record until it runs, so its first events don't count.
       const isNew = event?.type === 'TASK_ADDED' || (event?.type === 'TASK_UPDATED' && isStarting(event.status));
       if (!isNew) changes++;
     },

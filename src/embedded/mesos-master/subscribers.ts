@@ -13,7 +13,7 @@ export interface Subscriber {
   stopHeartbeat: Cancel;
 }
 
-/** The connections of a leading master. */
+/** The open event streams of the leading master, to frameworks, agents and operators. */
 export interface Subscribers {
   /** By the framework's id. */
   readonly frameworks: Map<string, Subscriber>;

@@ -100,7 +100,7 @@ describe('invalid offers', () => {
     expect(world.updates(framework)[0]!.message).toBe(`Task launched with invalid offers: ${message}`);
   });
 
-  it('of another framework are refused', () => {
+  it('of another framework are rejected', () => {
     const { world, agent, offer, framework } = begin();
     const thief = world.subscribe();
     world.accept(thief, [offer], launch(task('a', agent)));
@@ -332,7 +332,7 @@ describe('reservations', () => {
     expect(last!.resources.some(({ reservations }) => reservations)).toBe(false);
   });
 
-  it('with an id are answered', () => {
+  it('with an operation id get a status', () => {
     const { world, framework, offer } = begin({ roles: ['web'] });
     const reserve = (id: string, cpus: number) => ({
       type: 'RESERVE' as const,

@@ -31,7 +31,7 @@ function comeBack(world: World, agent: Agent, framework: Framework, taskIds: rea
 }
 
 describe('an agent that registers', () => {
-  it('gets an id and the terms of the pings', () => {
+  it('gets an id, the ping timeout and the limit of missed pings', () => {
     const world = createWorld();
     const agent = world.subscribeAgent();
     expect(world.messages(agent)).toEqual([
@@ -121,7 +121,7 @@ describe('a broken link', () => {
     });
   });
 
-  it("makes the master ask for tasks that the agent didn't report", () => {
+  it("makes the master reconcile the tasks that the agent didn't report", () => {
     const { world, agent, framework } = begin();
     disconnectAgent(world.cluster, agent);
     comeBack(world, agent, framework, []);
@@ -136,8 +136,8 @@ describe('a broken link', () => {
   });
 });
 
-describe('an agent that falls silent', () => {
-  it('is unreachable after the pings it may miss, with its tasks', () => {
+describe('an agent that stops responding', () => {
+  it('becomes unreachable, with its tasks, after too many missed pings', () => {
     const { world, agent, framework } = begin();
     world.silentAgents.add(agent.id);
     // Five pings, and the time until the first.
@@ -162,7 +162,7 @@ describe('an agent that falls silent', () => {
     expect(world.operatorEvents.at(-1)).toEqual({ type: 'AGENT_REMOVED', agentId: agent.id });
   });
 
-  it('is not blamed for time in which the master itself was suspended', () => {
+  it('misses no pings while the master itself is suspended', () => {
     const { world, agent } = begin();
     world.stall(3_600_000);
     world.stall(3_600_000);
@@ -191,7 +191,7 @@ describe('an agent that falls silent', () => {
 });
 
 describe('an agent marked gone', () => {
-  it('loses its tasks for good and is refused', () => {
+  it("loses its tasks for good and can't register again", () => {
     const { world, agent, framework } = begin();
     markGone(world.cluster, agent.id);
     expect(world.messages(agent)).toContainEqual({ type: 'SHUTDOWN', message: 'Agent has been marked gone' });
@@ -236,7 +236,7 @@ describe('status updates', () => {
     expect(framework.tasks.get('a')!.state).toBe('TASK_FAILED');
   });
 
-  it('of frameworks that were torn down have the agent end them', () => {
+  it('for a framework that was torn down make the agent shut that framework down', () => {
     const { world, agent, framework } = begin();
     world.call(framework, { type: 'TEARDOWN' });
     world.messages(agent);

@@ -179,7 +179,7 @@ describe('declined offers', () => {
     expect(world.offers(second)).toHaveLength(1);
   });
 
-  it('come back at once when the agent has more resources than were refused', () => {
+  it('come back at once when the agent has more resources than were declined', () => {
     const world = createWorld();
     const agent = world.subscribeAgent();
     const framework = world.subscribe();

@@ -184,7 +184,7 @@ function checkBooks(cluster: Cluster): void {
   }
 }
 
-describe('whatever happens', () => {
+describe('after any sequence of inputs', () => {
   it('every resource of an agent is free, offered once or used once', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {

@@ -7,7 +7,7 @@ const parse = (argv: string[] = [], env: Record<string, string> = {}) =>
   parseMasterFlags(['--registry=in_memory', ...argv], env);
 
 describe('the master’s flags', () => {
-  it('have the defaults of the real master', () => {
+  it("have the upstream master's defaults", () => {
     const flags = parse(['--hostname=h']);
     expect(flags).toMatchObject({ zk: undefined, port: 5050, zkSessionTimeoutMs: 10_000, cluster: undefined });
     expect(flags.settings).toMatchObject({
@@ -79,7 +79,7 @@ describe('the master’s flags', () => {
     expect(() => parse([flag])).toThrow(message);
   });
 
-  it('need a work_dir and, with ZooKeeper, a quorum for the real registry', () => {
+  it('need a work_dir and, with ZooKeeper, a quorum for a persistent registry', () => {
     expect(() => parseMasterFlags([], {})).toThrow('--work_dir');
     expect(() => parseMasterFlags(['--work_dir=/w', '--zk=zk://a:1/mesos'], {})).toThrow('--quorum');
   });

@@ -41,13 +41,13 @@ describe('a framework that subscribes', () => {
     expect(createWorld().trySubscribe(info)).toEqual({ error });
   });
 
-  it('as root is refused without --root_submissions', () => {
+  it('as root is rejected without --root_submissions', () => {
     expect(createWorld({ rootSubmissions: false }).trySubscribe({ user: 'root' })).toEqual({
       error: "User 'root' is not allowed to run frameworks without --root_submissions set",
     });
   });
 
-  it('with a role outside of --roles is refused', () => {
+  it('with a role outside of --roles is rejected', () => {
     expect(createWorld({ roles: new Set(['*', 'web']) }).trySubscribe({ roles: ['db'] })).toEqual({
       error: "Roles { db } are not present in the master's --roles",
     });
@@ -64,7 +64,7 @@ describe('a framework that subscribes', () => {
 });
 
 describe('a second scheduler with the same id', () => {
-  it('takes over: the first is told and cut off, and its offers are gone', () => {
+  it('fails over: the first gets an error, its stream ends and its offers are discarded', () => {
     const world = createWorld();
     world.subscribeAgent();
     const framework = world.subscribe();
@@ -102,7 +102,7 @@ describe('a framework whose stream ended', () => {
     expect(world.cluster.frameworks.has(framework.id)).toBe(true);
   });
 
-  it('is removed after it, with its tasks', () => {
+  it('is removed with its tasks after its failover timeout', () => {
     const world = createWorld();
     const agent = world.subscribeAgent();
     const framework = world.subscribe({ failover_timeout: 60 });
@@ -126,7 +126,7 @@ describe('a framework whose stream ended', () => {
     expect(world.cluster.frameworks.size).toBe(0);
   });
 
-  it('gets the time back in which the master was suspended', () => {
+  it('has its failover timeout extended by the time that the master was suspended', () => {
     const world = createWorld();
     const framework = world.subscribe({ failover_timeout: 60 });
     disconnectFramework(world.cluster, framework);
@@ -180,7 +180,7 @@ describe('UPDATE_FRAMEWORK', () => {
     expect([...framework.offers.values()].map(({ role }) => role)).toEqual(['b']);
   });
 
-  it('refuses to change fixed fields', () => {
+  it('rejects changes of immutable fields', () => {
     const world = createWorld();
     const framework = world.subscribe();
     const update = (fields: object) =>

@@ -28,7 +28,7 @@ function begin(capabilities: FrameworkInfoCapabilityType[] = ['MULTI_ROLE', 'PAR
 }
 
 describe('reconciliation of named tasks', () => {
-  it('answers a known task with its latest state, health and container', () => {
+  it('reports a known task with its latest state, health and container', () => {
     const { world, agent, framework, ask } = begin();
     world.launch(framework, [task('a', agent)]);
     world.report(agent, framework, 'a', 'TASK_RUNNING', {
@@ -50,7 +50,7 @@ describe('reconciliation of named tasks', () => {
     ]);
   });
 
-  it('says TASK_UNKNOWN when nobody knows', () => {
+  it('reports TASK_UNKNOWN when neither the task nor its agent is known', () => {
     const { ask } = begin();
     expect(ask(['x'], ['y', 'M-S9'])).toMatchObject([
       { state: 'TASK_UNKNOWN', message: 'Reconciliation: Task is unknown' },
@@ -58,14 +58,14 @@ describe('reconciliation of named tasks', () => {
     ]);
   });
 
-  it("says TASK_GONE when its agent doesn't have it", () => {
+  it("reports TASK_GONE when the task's agent doesn't have it", () => {
     const { agent, ask } = begin();
     expect(ask(['x', agent.id])).toMatchObject([
       { state: 'TASK_GONE', message: 'Reconciliation: Task is unknown to the agent' },
     ]);
   });
 
-  it('says TASK_UNREACHABLE, since when, for an unreachable agent', () => {
+  it('reports TASK_UNREACHABLE with the time for an unreachable agent', () => {
     const { world, agent, ask } = begin();
     markUnreachable(world.cluster, agent, 'test');
     expect(ask(['x', agent.id])).toMatchObject([
@@ -77,7 +77,7 @@ describe('reconciliation of named tasks', () => {
     ]);
   });
 
-  it('says TASK_GONE_BY_OPERATOR for an agent marked gone', () => {
+  it('reports TASK_GONE_BY_OPERATOR for an agent marked gone', () => {
     const { world, agent, ask } = begin();
     markGone(world.cluster, agent.id);
     expect(ask(['x', agent.id])).toMatchObject([
@@ -85,7 +85,7 @@ describe('reconciliation of named tasks', () => {
     ]);
   });
 
-  it('says TASK_LOST in all these cases to frameworks that are not partition-aware', () => {
+  it('reports TASK_LOST instead to frameworks that are not partition-aware', () => {
     const { world, agent, ask } = begin(['MULTI_ROLE']);
     const gone = world.subscribeAgent();
     const unreachable = world.subscribeAgent();
@@ -95,7 +95,7 @@ describe('reconciliation of named tasks', () => {
     expect(states.map(({ state }) => state)).toEqual(Array(5).fill('TASK_LOST'));
   });
 
-  it('says nothing while the agent in question, or any with none named, is expected back after an election', () => {
+  it("reports nothing while the task's agent may still reregister after an election", () => {
     const { world, agent, ask } = begin();
     world.cluster.awaitedAgents.set('M-S7', {
       id: 'M-S7',
@@ -111,7 +111,7 @@ describe('reconciliation of named tasks', () => {
 });
 
 describe('reconciliation of everything', () => {
-  it('answers every task that is known', () => {
+  it('reports every known task', () => {
     const { world, agent, framework, ask } = begin();
     world.launch(framework, [task('a', agent), task('b', agent)]);
     world.report(agent, framework, 'b', 'TASK_FAILED');
@@ -146,7 +146,7 @@ describe('KILL', () => {
     ]);
   });
 
-  it('of an unknown task is answered like a reconciliation', () => {
+  it('of an unknown task is handled like a reconciliation', () => {
     const { world, agent, framework } = begin();
     world.call(framework, kill('x', agent.id));
     expect(world.updates(framework)).toMatchObject([{ state: 'TASK_GONE', reason: 'REASON_RECONCILIATION' }]);

@@ -79,7 +79,7 @@ test('an agent gets its id only when the registry has it', async () => {
   expect(sent()).toContain(agentId);
 });
 
-test('a change of an agent is answered only when the registry has it', async () => {
+test('an operator call gets its response only when the registry has stored the change', async () => {
   connect();
   const call = { type: 'DEACTIVATE_AGENT', deactivate_agent: { agent_id: { value: agentId } } };
   const request = {

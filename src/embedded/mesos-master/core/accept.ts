@@ -65,7 +65,7 @@ export function accept(cluster: Cluster, framework: Framework, { offerIds, opera
   const converted = subtractResources(work.remaining, offered);
   const untouched = subtractResources(work.remaining, converted);
   release(agent, work.remaining);
-  refuse(cluster, framework, first, untouched, filters);
+  refuse(cluster, framework, { ...first, resources: untouched }, filters);
   requestAllocation(cluster, work.launched || converted.length > 0 ? 'now' : 'interval');
 }
 
@@ -107,7 +107,7 @@ function tasksOf(operation: OfferOperation): readonly TaskInfo[] {
   return [];
 }
 
-/** Reports tasks that are refused. */
+/** Sends the framework a terminal status for each task that isn't launched. */
 function refuseTasks(
   cluster: Cluster,
   framework: Framework,
@@ -246,7 +246,7 @@ function drop(work: Work, operation: OfferOperation, why: string): void {
   feedback(work, operation, { state: 'OPERATION_ERROR', message: why });
 }
 
-/** Answers operations that have an id. The answer has no uuid, since it is final and never repeated. */
+/** Reports the outcome of an operation that has an id. The status has no uuid, since it is never repeated. */
 function feedback({ cluster, framework }: Work, operation: OfferOperation, status: OperationStatus): void {
   if (!operation.id) return;
   cluster.effects.toFramework(framework.id, {

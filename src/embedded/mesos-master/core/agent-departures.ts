@@ -3,7 +3,12 @@ import { type Agent, type Cluster, count, type Framework, seconds, type Task } f
 import { requestAllocation, rescindOffer } from './offers.ts';
 import { masterStatus, recordStatus, removeExecutor, removeTask, sendUpdate, stateFor } from './tasks.ts';
 
-/** The agent's connection has broken: its offers end, and frameworks that don't checkpoint lose their tasks on it. */
+/** The ways in which an agent leaves the cluster: it disconnects, becomes unreachable, is marked gone or unregisters. */
+
+/**
+ * Handles a broken connection to an agent: its offers are rescinded, and frameworks that don't checkpoint lose their
+ * tasks on it.
+ */
 export function disconnectAgent(cluster: Cluster, agent: Agent): void {
   if (!agent.connected) return;
   cluster.effects.log(`Agent ${agent.id} at ${agent.pid} (${agent.info.hostname}) disconnected`);
@@ -14,7 +19,8 @@ export function disconnectAgent(cluster: Cluster, agent: Agent): void {
   for (const task of [...agent.tasks.values()]) {
     const framework = cluster.frameworks.get(task.frameworkId);
     if (!framework || framework.info.checkpoint) continue;
-    endTask(cluster, framework, task, 'TASK_LOST', {
+    endTask(cluster, framework, task, {
+      state: 'TASK_LOST',
       message: `Agent ${agent.info.hostname} disconnected`,
       reason: 'REASON_AGENT_DISCONNECTED',
     });
@@ -23,7 +29,7 @@ export function disconnectAgent(cluster: Cluster, agent: Agent): void {
     if (!cluster.frameworks.get(executor.frameworkId)?.info.checkpoint) removeExecutor(cluster, agent, executor);
 }
 
-/** Marks an agent as unreachable, because it didn't answer or an operator wants that. */
+/** Marks an agent as unreachable, because it missed too many pings or didn't reregister in time. */
 export function markUnreachable(cluster: Cluster, agent: Agent, why: string): void {
   const since = seconds(cluster);
   cluster.unreachableAgents.set(agent.id, since);
@@ -39,7 +45,7 @@ export function markUnreachable(cluster: Cluster, agent: Agent, why: string): vo
   }));
 }
 
-/** MARK_AGENT_GONE: its tasks are reported as gone, and it is told to shut down if it is connected. */
+/** Handles MARK_AGENT_GONE: the agent's tasks are reported as gone, and a connected agent is told to shut down. */
 export function markGone(cluster: Cluster, agentId: string): void {
   cluster.goneAgents.set(agentId, seconds(cluster));
   cluster.unreachableAgents.delete(agentId);
@@ -58,7 +64,7 @@ export function markGone(cluster: Cluster, agentId: string): void {
   cluster.effects.registryChanged(agentId);
 }
 
-/** Removes an agent for good: it said goodbye, or another one has its address. */
+/** Removes an agent for good, because it has unregistered or a new agent has its address. */
 export function removeAgent(cluster: Cluster, agent: Agent, why: string): void {
   count(cluster, 'master/slave_removals');
   count(cluster, 'master/slave_removals/reason_unregistered');
@@ -71,13 +77,12 @@ type Ending = Pick<TaskStatus, 'state' | 'message' | 'reason' | 'unreachable_tim
 function leave(cluster: Cluster, agent: Agent, ending: (framework: Framework) => Ending): void {
   agent.active = false;
   for (const offer of [...agent.offers.values()]) rescindOffer(cluster, offer);
-  // Removed first, so that its resources aren't offered again.
+  // Remove the agent before its tasks, so that the resources which they free aren't offered again.
   cluster.agents.delete(agent.id);
   for (const task of [...agent.tasks.values()]) {
     const framework = cluster.frameworks.get(task.frameworkId);
     if (!framework) continue;
-    const { state, ...rest } = ending(framework);
-    endTask(cluster, framework, task, state, rest);
+    endTask(cluster, framework, task, ending(framework));
   }
   for (const executor of [...agent.executors.values()]) removeExecutor(cluster, agent, executor);
   for (const framework of cluster.frameworks.values()) {
@@ -90,14 +95,8 @@ function leave(cluster: Cluster, agent: Agent, ending: (framework: Framework) =>
   cluster.effects.registryChanged(agent.id);
 }
 
-/** Ends a task without a word from its agent. */
-export function endTask(
-  cluster: Cluster,
-  framework: Framework,
-  task: Task,
-  state: TaskStatus['state'],
-  fields: Omit<Ending, 'state'>,
-): void {
+/** Ends a task with a status from the master, for when the agent can't report one. */
+export function endTask(cluster: Cluster, framework: Framework, task: Task, fields: Ending): void {
   if (isTerminal(task.state)) {
     // The task has ended, but the acknowledgement can't reach the agent any more.
     removeTask(cluster, task);
@@ -106,7 +105,6 @@ export function endTask(
   const status = masterStatus(cluster, {
     taskId: task.id,
     agentId: task.agentId,
-    state,
     ...fields,
     ...(task.executorId === undefined ? {} : { executor_id: { value: task.executorId } }),
   });

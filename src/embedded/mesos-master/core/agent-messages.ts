@@ -61,12 +61,13 @@ function statusUpdate(cluster: Cluster, agent: Agent, frameworkId: string, given
   sendUpdate(cluster, framework, status);
 }
 
-/** Handles that the agent never received a task, which it was asked about after registering again. */
+/** Drops a task that the agent reports as unknown after reregistering: the launch never reached it. */
 function loseUnknown(cluster: Cluster, agent: Agent, frameworkId: string, taskId: string): void {
   const task = agent.tasks.get(taskKey(frameworkId, taskId));
   const framework = cluster.frameworks.get(frameworkId);
   if (!task || !framework) return;
-  endTask(cluster, framework, task, stateFor(framework, 'TASK_DROPPED'), {
+  endTask(cluster, framework, task, {
+    state: stateFor(framework, 'TASK_DROPPED'),
     message: 'Reconciliation: task unknown to the agent',
     reason: 'REASON_RECONCILIATION',
   });

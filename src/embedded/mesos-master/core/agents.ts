@@ -11,8 +11,8 @@ import { addExecutor, addTask, createTask, lastKnown, masterStatus, removeExecut
 export type AgentSubscription = Extract<AgentMessage, { type: 'SUBSCRIBE' }>;
 
 /**
- * Registers an agent, for the first time or again: after its connection broke, after it was unreachable, or after
- * another master led. Tasks in its report are added; it is asked about tasks that are missing there.
+ * Registers an agent. It may be new, or return after a broken connection, after being unreachable, or after a change of
+ * leader. The tasks that it reports are added, and known tasks that it doesn't report are reconciled with it.
  * @param connect assigns the new connection to the agent's id, before anything is sent over it
  * @returns the agent, or why it must shut down
  */
@@ -24,14 +24,7 @@ export function subscribeAgent(
   const id = subscription.agent.id?.value;
   if (id !== undefined && cluster.goneAgents.has(id)) return { refused: 'Agent has been marked gone' };
   const known = id === undefined ? undefined : cluster.agents.get(id);
-  for (const other of [...cluster.agents.values()])
-    if (other.pid === subscription.pid && other !== known)
-      removeAgent(cluster, other, `Agent ${other.info.hostname} removed: a new agent registered at the same address`);
-  for (const other of [...cluster.awaitedAgents.values()])
-    if (other.pid === subscription.pid && other.id !== id) {
-      cluster.awaitedAgents.delete(other.id);
-      cluster.effects.registryChanged(other.id);
-    }
+  removeOtherAgentsAt(cluster, subscription.pid, id);
   const agent = known ?? enter(cluster, subscription, id);
   if (known?.connected) cluster.effects.closeAgent(known.id);
   connect(agent.id);
@@ -52,19 +45,35 @@ export function subscribeAgent(
     answered: true,
     missed: 0,
   };
-  for (const info of subscription.frameworks)
-    if (info.id && cluster.completedFrameworks.has(info.id.value))
-      effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: info.id });
-  for (const framework of cluster.frameworks.values())
-    if (framework.connected && subscription.frameworks.some((info) => info.id?.value === framework.id))
-      effects.toAgent(agent.id, { type: 'UPDATE_FRAMEWORK', framework: framework.info });
+  sendFrameworkUpdates(cluster, agent, subscription.frameworks);
   requestAllocation(cluster, 'now');
   effects.registryChanged(agent.id);
   return agent;
 }
 
+/** Only one agent can listen on an address, so any agent with this `pid` and another id no longer exists. */
+function removeOtherAgentsAt(cluster: Cluster, pid: string, id: string | undefined): void {
+  const isOther = (other: { id: string; pid: string }) => other.pid === pid && other.id !== id;
+  for (const other of [...cluster.agents.values()].filter(isOther))
+    removeAgent(cluster, other, `Agent ${other.info.hostname} removed: a new agent registered at the same address`);
+  for (const other of [...cluster.awaitedAgents.values()].filter(isOther)) {
+    cluster.awaitedAgents.delete(other.id);
+    cluster.effects.registryChanged(other.id);
+  }
+}
+
+/** Tells an agent which of the frameworks in its report were removed, and the current info of the connected ones. */
+function sendFrameworkUpdates(cluster: Cluster, agent: Agent, reported: readonly FrameworkInfo[]): void {
+  for (const info of reported)
+    if (info.id && cluster.completedFrameworks.has(info.id.value))
+      cluster.effects.toAgent(agent.id, { type: 'SHUTDOWN_FRAMEWORK', framework_id: info.id });
+  for (const framework of cluster.frameworks.values())
+    if (framework.connected && reported.some((info) => info.id?.value === framework.id))
+      cluster.effects.toAgent(agent.id, { type: 'UPDATE_FRAMEWORK', framework: framework.info });
+}
+
 /**
- * Adds an agent that this master doesn't have (any more): a new one, an unreachable one, or one of another leader's.
+ * Adds an agent that isn't registered with this master: it is new, was unreachable, or comes from the previous leader.
  */
 function enter(cluster: Cluster, subscription: AgentSubscription, givenId: string | undefined): Agent {
   const now = seconds(cluster);
@@ -106,7 +115,7 @@ function enter(cluster: Cluster, subscription: AgentSubscription, givenId: strin
     const message = wasUnreachable ? 'Unreachable agent re-reregistered' : 'Unknown agent reregistered';
     welcomeBack(cluster, agent, task, message);
   }
-  // Tasks that it doesn't report any more aren't unreachable, but gone.
+  // The agent's unreachable tasks that it didn't report are gone.
   for (const framework of cluster.frameworks.values())
     for (const task of [...framework.unreachableTasks.values()])
       if (task.agentId === id) framework.unreachableTasks.delete(task.id);
@@ -135,7 +144,7 @@ function welcomeBack(cluster: Cluster, agent: Agent, task: Task, message: string
   );
 }
 
-/** Registers an agent again that this master still has. */
+/** Updates an agent that is still registered with this master from its new report. */
 function takeIn(cluster: Cluster, agent: Agent, subscription: AgentSubscription): void {
   count(cluster, 'master/slave_reregistrations');
   cluster.effects.log(`Agent ${agent.id} at ${subscription.pid} re-registered`);
@@ -161,7 +170,10 @@ function takeIn(cluster: Cluster, agent: Agent, subscription: AgentSubscription)
   );
 }
 
-/** A framework that doesn't checkpoint was told that the task is lost, so it must not keep running. */
+/**
+ * Kills a task that the master has already reported as ended, as it does for frameworks that don't checkpoint.
+ * @returns whether the task was killed
+ */
 function killGivenUp(cluster: Cluster, agent: Agent, { framework_id, info }: TaskReport): boolean {
   const framework = cluster.frameworks.get(framework_id.value);
   const taskId = info.task_id.value;
@@ -170,7 +182,7 @@ function killGivenUp(cluster: Cluster, agent: Agent, { framework_id, info }: Tas
   return true;
 }
 
-/** Asks the agent about each task that is missing in its report; it may have received it meanwhile. */
+/** Queries the agent for each task that its report lacks, because the launch may have arrived after the report. */
 function askBack(cluster: Cluster, agent: Agent, reported: ReadonlySet<string>): void {
   const missing = new Map<string, { value: string }[]>();
   for (const [key, task] of agent.tasks) {

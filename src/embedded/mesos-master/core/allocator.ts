@@ -14,10 +14,10 @@ import { offerMessage } from './offers.ts';
 import { omitTakenPorts } from './shared-ports.ts';
 
 /**
- * Offers all free resources: agents in random order, roles by their dominant share (divided by their weight), and
- * within a role the framework with the smallest share first, which gets everything of the agent that it may have. Sends
- * one OFFERS event to each framework. Source: src/master/allocator/mesos/hierarchical.cpp and sorter/drf of Apache
- * Mesos.
+ * Offers all free resources by dominant resource fairness (DRF). Agents are visited in random order. For each agent,
+ * roles are sorted by their dominant share divided by their weight, and a role's frameworks by their share. Each
+ * framework in turn gets all of the agent's remaining resources that it may use, and receives one OFFERS event at the
+ * end. Source: src/master/allocator/mesos/hierarchical.cpp and sorter/drf of Apache Mesos.
  */
 export function allocate(cluster: Cluster): Offer[] {
   cluster.allocation = undefined;
@@ -37,7 +37,7 @@ export function allocate(cluster: Cluster): Offer[] {
       for (const framework of shares.sortFrameworks(role, candidates.get(role)!)) {
         const resources = offerable(cluster, agent, framework, role);
         if (!isAllocatable(cluster, resources)) continue;
-        const offer = makeOffer(cluster, agent, framework, role, resources);
+        const offer = makeOffer(cluster, { agent, framework, role }, resources);
         shares.add(role, framework.id, offer.resources);
         offers.push(offer);
       }
@@ -92,9 +92,12 @@ function offerable(cluster: Cluster, agent: Agent, framework: Framework, role: s
   return refused ? [] : inOfferOrder(resources);
 }
 
-/** The order in real offers and messages: ranges and sets before scalars, reserved scalars before the others. */
+/** Sorts resources as in upstream's offers: ranges and sets first, then reserved scalars, then the other scalars. */
 function inOfferOrder(resources: readonly Resource[]): Resource[] {
-  const rank = (resource: Resource) => (resource.type !== 'SCALAR' ? 0 : isReserved(resource) ? 1 : 2);
+  const rank = (resource: Resource) => {
+    if (resource.type !== 'SCALAR') return 0;
+    return isReserved(resource) ? 1 : 2;
+  };
   return [...resources].sort((a, b) => rank(a) - rank(b));
 }
 
@@ -113,9 +116,7 @@ function isAllocatable(cluster: Cluster, resources: readonly Resource[]): boolea
 
 function makeOffer(
   cluster: Cluster,
-  agent: Agent,
-  framework: Framework,
-  role: string,
+  { agent, framework, role }: { agent: Agent; framework: Framework; role: string },
   resources: readonly Resource[],
 ): Offer {
   const { offerTimeoutMs } = cluster.settings;
@@ -212,7 +213,8 @@ function createShares(cluster: Cluster) {
 }
 
 function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }
 
 function shuffled<T>(items: T[], random: () => number): T[] {
@@ -223,7 +225,7 @@ function shuffled<T>(items: T[], random: () => number): T[] {
   return items;
 }
 
-/** The resources of an agent that are currently offered, allocated. */
+/** Sums the outstanding offers of an agent or a framework. The resources have `allocation_info`. */
 export function offeredOf(holder: { offers: ReadonlyMap<string, Offer> }): Resource[] {
   return addResources(...[...holder.offers.values()].map((offer) => offer.resources));
 }

@@ -1,4 +1,4 @@
-import { isTerminal, type KillPolicy, type SchedulerCall } from '../../../protocols/mesos/types.ts';
+import { isTerminal, type SchedulerCall } from '../../../protocols/mesos/types.ts';
 import { accept } from './accept.ts';
 import { removeFramework, revive, suppress } from './frameworks.ts';
 import { type Cluster, count, type Framework, taskKey } from './model.ts';
@@ -7,8 +7,8 @@ import { reconcile } from './reconcile.ts';
 import { removeTask } from './tasks.ts';
 
 /**
- * Handles a call of a subscribed framework, except SUBSCRIBE and UPDATE_FRAMEWORK. There is no answer: the results are
- * events. The call's payload must be present.
+ * Handles a call of a subscribed framework, except for SUBSCRIBE and UPDATE_FRAMEWORK. Results reach the framework as
+ * events. The caller has validated that the call's payload is present.
  */
 export function frameworkCall(cluster: Cluster, framework: Framework, call: SchedulerCall): void {
   switch (call.type) {
@@ -40,7 +40,7 @@ export function frameworkCall(cluster: Cluster, framework: Framework, call: Sche
       return;
     case 'KILL':
       count(cluster, 'master/messages_kill_task');
-      kill(cluster, framework, call.kill!.task_id.value, call.kill!.agent_id?.value, call.kill!.kill_policy);
+      kill(cluster, framework, call.kill!);
       return;
     case 'ACKNOWLEDGE':
       acknowledge(cluster, framework, call.acknowledge!);
@@ -72,7 +72,8 @@ export function frameworkCall(cluster: Cluster, framework: Framework, call: Sche
       return;
     }
     default:
-      // REQUEST has no effect with this allocator; there are no inverse offers and no operation feedback to answer.
+      // REQUEST has no effect with this allocator. This master sends no inverse offers, and no operation statuses that
+      // need an acknowledgement.
       return;
   }
 }
@@ -85,12 +86,13 @@ function logProblem(cluster: Cluster, framework: Framework, call: SchedulerCall,
 function kill(
   cluster: Cluster,
   framework: Framework,
-  taskId: string,
-  agentId: string | undefined,
-  policy: KillPolicy | undefined,
+  { task_id, agent_id, kill_policy: policy }: NonNullable<SchedulerCall['kill']>,
 ): void {
+  const taskId = task_id.value;
+  const agentId = agent_id?.value;
   const task = framework.tasks.get(taskId);
   if (!task) {
+    // There is nothing to kill, so tell the framework what is known about the task.
     reconcile(cluster, framework, [
       { task_id: { value: taskId }, ...(agentId === undefined ? {} : { agent_id: { value: agentId } }) },
     ]);
@@ -120,8 +122,8 @@ function acknowledge(
   const agent = cluster.agents.get(agent_id.value);
   const task = agent?.tasks.get(taskKey(framework.id, task_id.value));
   if (!agent?.connected || (task && !task.forwarded)) {
-    // This master never forwarded the update, so the acknowledgement is dropped: the agent will repeat the update, and
-    // this master gets it too.
+    // Drop the acknowledgement if the agent is disconnected, or if a previous leader forwarded the update. The agent
+    // will then repeat the update, so that this master sees it too.
     count(cluster, 'master/invalid_status_update_acknowledgements');
     return;
   }

@@ -41,7 +41,7 @@ function holds({ selector, predicate }: Constraint, agent: AgentInfo): boolean {
   return true;
 }
 
-/** The selected attribute, with undefined as its text if it has another type; undefined if there is none. */
+/** Looks up the attribute that a constraint refers to. Its `text` is undefined if the attribute has another type. */
 function select(selector: Constraint['selector'], agent: AgentInfo): { text: string | undefined } | undefined {
   const domain = agent.domain?.fault_domain;
   switch (selector.pseudoattribute_type) {

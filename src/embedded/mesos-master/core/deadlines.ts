@@ -3,12 +3,14 @@ import { removeFramework } from './frameworks.ts';
 import type { Agent, Cluster, Wakes } from './model.ts';
 import { requestAllocation, rescindOffer } from './offers.ts';
 
-/** If a timer is later than this, the process was suspended or blocked. */
+/** The master's timeouts. The core only records deadlines; leader.ts sets a timer for the earliest on each clock. */
+
+/** If a timer fires later than this, the process must have been suspended or blocked. */
 const lateMs = 500;
-/** Additional time for others after that, since they may have been suspended as well. */
+/** After a suspension, agents and frameworks get this much extra time, since they may have been suspended too. */
 const graceMs = 30_000;
 
-/** When `wake` must run next. */
+/** Finds the earliest deadline on each clock: allocations, pings, reregistrations, failovers, filters and offers. */
 export function nextWakes(cluster: Cluster): Wakes {
   const next: Wakes = { at: undefined, appAt: undefined };
   const by = (clock: keyof Wakes, time: number | undefined) => {
@@ -31,9 +33,9 @@ export function nextWakes(cluster: Cluster): Wakes {
 }
 
 /**
- * Handles what is due. A suspended process can't receive anything, so when this runs late, all deadlines are extended
- * by the delay. They are also extended while this master has no connection to ZooKeeper: agents may have moved to
- * another leader, and must not be declared unreachable by this one.
+ * Handles the deadlines that have passed. A suspended process receives nothing, so if the timer fired late, the
+ * deadlines of agents and frameworks are extended first. They are also extended while this master has no connection to
+ * ZooKeeper, because the agents may have moved to another leader.
  * @param inTouch whether there is a connection to ZooKeeper
  */
 export function wake(cluster: Cluster, inTouch = true): void {
@@ -57,7 +59,7 @@ function forgive(cluster: Cluster, late: number): void {
   const now = cluster.sources.monotonic();
   for (const agent of cluster.agents.values()) {
     if (agent.reregisterBy !== undefined) agent.reregisterBy += late + graceMs;
-    // The answer may be waiting unread in the socket: ping again instead.
+    // The PONG may be waiting unread in the socket, so don't count the ping as missed.
     agent.ping.answered = true;
     agent.ping.nextAt = Math.max(agent.ping.nextAt, nextPing(now, cluster.settings.agentPingTimeoutMs));
   }
@@ -66,11 +68,12 @@ function forgive(cluster: Cluster, late: number): void {
       framework.failoverAt += late + Math.min(graceMs, (framework.info.failover_timeout ?? 0) * 1000);
 }
 
-/** All agents are asked at the same multiples of the interval: idle nodes wake then anyway. */
+/** Pings are aligned to multiples of the interval, when idle nodes wake up anyway. */
 export function nextPing(now: number, intervalMs: number): number {
   return (Math.floor(now / intervalMs) + 1) * intervalMs;
 }
 
+/** Pings an agent when that is due. Marks it as unreachable if it misses too many pings, or doesn't reregister in time. */
 function judge(cluster: Cluster, agent: Agent, now: number): void {
   const { agentPingTimeoutMs, maxAgentPingTimeouts, agentReregisterTimeoutMs } = cluster.settings;
   if (agent.reregisterBy !== undefined && agent.reregisterBy <= now) {

@@ -12,6 +12,11 @@ import {
 } from './tasks.ts';
 import { idProblem, roleProblem } from './validation.ts';
 
+/**
+ * The lifecycle of frameworks: subscribing, failing over, updating, disconnecting and removal. Each `validate…` function
+ * returns an error message, or undefined for valid input.
+ */
+
 export interface Subscription {
   info: FrameworkInfo;
   suppressedRoles: readonly string[];
@@ -19,7 +24,7 @@ export interface Subscription {
   /** The driver of the scheduler, if it uses libprocess. */
   driver?: {
     pid: string;
-    /** Whether it takes the framework over from another driver. */
+    /** Whether this driver may take the framework over from another driver. */
     force: boolean;
   };
 }
@@ -33,7 +38,7 @@ function capabilitiesOf(info: FrameworkInfo): ReadonlySet<string> {
   return new Set((info.capabilities ?? []).flatMap(({ type }) => (type === undefined ? [] : [type])));
 }
 
-/** Why this information is invalid for subscribing or updating a framework. */
+/** Returns why the info is invalid for subscribing or updating a framework, or undefined if it is valid. */
 function frameworkProblem(cluster: Cluster, info: FrameworkInfo): string | undefined {
   const problem = roleFieldsProblem(info);
   if (problem !== undefined) return problem;
@@ -107,7 +112,7 @@ export function subscribe(
   const known = id ? cluster.frameworks.get(id) : undefined;
   if (!known) return subscribeNew(cluster, subscription, id || nextFrameworkId(cluster), connect);
 
-  // User and checkpoint can't change; here other values are ignored, while UPDATE_FRAMEWORK refuses them.
+  // `user` and `checkpoint` can't change. A subscription's new values are ignored, whereas UPDATE_FRAMEWORK fails.
   const kept = { ...info, user: known.info.user, checkpoint: known.info.checkpoint ?? false };
   const refused = updateProblem(known.info, kept);
   if (refused !== undefined) return { error: refused };
@@ -223,7 +228,10 @@ function applyInfo(cluster: Cluster, framework: Framework, { info, suppressedRol
     if (!framework.roles.includes(offer.role)) rescindOffer(cluster, offer);
 }
 
-/** @returns the error for an answer with status 400 */
+/**
+ * Handles UPDATE_FRAMEWORK.
+ * @returns the error message for a response with status 400, or undefined on success
+ */
 export function updateFramework(
   cluster: Cluster,
   framework: Framework,
@@ -310,7 +318,10 @@ export function removeFramework(cluster: Cluster, framework: Framework): void {
   requestAllocation(cluster, 'now');
 }
 
-/** REVIVE: forgets refusals and suppressions, by default for all roles. @returns an error */
+/**
+ * Handles REVIVE: removes the offer filters and the suppression of these roles, by default of all.
+ * @returns an error message, or undefined on success
+ */
 export function revive(cluster: Cluster, framework: Framework, roles: readonly string[]): string | undefined {
   const problem = rolesProblem(framework, roles, 'revive');
   if (problem !== undefined) return problem;
@@ -321,7 +332,10 @@ export function revive(cluster: Cluster, framework: Framework, roles: readonly s
   return undefined;
 }
 
-/** SUPPRESS: stops offers, by default for all roles. @returns an error */
+/**
+ * Handles SUPPRESS: stops offers for these roles, by default for all.
+ * @returns an error message, or undefined on success
+ */
 export function suppress(framework: Framework, roles: readonly string[]): string | undefined {
   const problem = rolesProblem(framework, roles, 'suppression');
   if (problem !== undefined) return problem;

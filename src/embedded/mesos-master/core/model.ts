@@ -11,10 +11,17 @@ import type {
   TaskStatus,
 } from '../../../protocols/mesos/types.ts';
 
-/** The flags that determine the cluster's behaviour. Times in milliseconds. */
+/**
+ * The leading master's state: agents, frameworks, tasks and offers. The other files of this folder change it.
+ *
+ * Mesos' terms describe the form of resources. They are "refined" if their reservations are in the `reservations`
+ * list and not in the older `role` field, and "allocated" if `allocation_info` names the role that they were offered to.
+ */
+
+/** The flags that determine the cluster's behaviour. Times are in milliseconds. */
 export interface ClusterSettings {
   allocationIntervalMs: number;
-  /** Undefined: offers are valid until they are answered. */
+  /** If undefined, an offer is valid until the framework accepts or declines it. */
   offerTimeoutMs: number | undefined;
   agentPingTimeoutMs: number;
   maxAgentPingTimeouts: number;
@@ -38,7 +45,7 @@ export interface Task {
   /** Undefined for a command task. */
   readonly executorId: string | undefined;
   readonly info: TaskInfo;
-  /** Refined and allocated. */
+  /** In the refined format, and allocated to a role. */
   readonly resources: Resource[];
   state: TaskState;
   /** One for each change of the state; without `data`. */
@@ -71,7 +78,7 @@ export interface Offer {
 interface OfferFilter {
   readonly agentId: string;
   readonly role: string;
-  /** Refined, unallocated; offers with no more than these aren't made. */
+  /** Refined and unallocated. An offer that contains no more than these resources isn't made. */
   readonly resources: Resource[];
   /** Monotonic milliseconds. */
   readonly until: number;
@@ -88,7 +95,7 @@ export interface Framework {
   connected: boolean;
   /** Whether it gets offers. */
   active: boolean;
-  /** Whether only agents have reported it to this master: it hasn't subscribed yet. */
+  /** Whether this master knows the framework only from agents' reports, because it hasn't subscribed yet. */
   recovered: boolean;
   /** Seconds since 1970. */
   registeredTime: number;
@@ -105,7 +112,7 @@ export interface Framework {
   used: Resource[];
   /** The number of offers so far, which decides between equal shares. */
   allocations: number;
-  /** When it is removed unless it subscribes before; monotonic milliseconds. */
+  /** When the framework is removed unless it subscribes again, in monotonic milliseconds. */
   failoverAt: number | undefined;
 }
 
@@ -137,11 +144,11 @@ export interface Agent {
   /** `taskKey`s of tasks to kill when it reconnects. */
   readonly pendingKills: Set<string>;
   ping: { nextAt: number; answered: boolean; missed: number };
-  /** When it becomes unreachable unless it is back before; monotonic milliseconds. */
+  /** When the agent becomes unreachable unless it reregisters, in monotonic milliseconds. */
   reregisterBy: number | undefined;
 }
 
-/** An agent in the last leader's registry that isn't back yet. */
+/** An agent that is in the previous leader's registry, and hasn't reregistered with this leader yet. */
 export interface AwaitedAgent {
   readonly id: string;
   readonly info: AgentInfo;
@@ -161,7 +168,7 @@ export interface Effects {
   closeAgent(agentId: string): void;
   /** Sends an event to the subscribers of the operator API. */
   toOperators(event: ClusterEvent): void;
-  /** Called when what the registry has about an agent has changed. */
+  /** Called when an agent's record in the registry needs saving. */
   registryChanged(agentId: string): void;
   log(text: string): void;
 }
@@ -181,12 +188,12 @@ export interface Sources {
   now(): number;
   /** Milliseconds; for deadlines. */
   monotonic(): number;
-  /** The same for deadlines of frameworks and offers, which the fixture may bring forward. */
+  /** Milliseconds; for the deadlines of frameworks and offers. Tests may advance this clock. */
   appMonotonic(): number;
   random(): number;
 }
 
-/** When the next deadlines are, by `monotonic` and `appMonotonic`; undefined: there are none. */
+/** The next deadline on each clock: `at` by `monotonic`, and `appAt` by `appMonotonic`. Undefined if there is none. */
 export interface Wakes {
   at: number | undefined;
   appAt: number | undefined;
@@ -211,7 +218,7 @@ export interface Cluster {
   readonly next: { framework: number; agent: number; offer: number };
   /** When the next allocation is due: `now`, at a time in monotonic milliseconds, or not at all. */
   allocation: 'now' | number | undefined;
-  /** When `wake` should run next, to notice that this process was suspended. */
+  /** The deadlines that the timers are set for. A timer that fires much later shows that the process was suspended. */
   expected: Wakes;
 }
 
@@ -251,7 +258,7 @@ export function count(cluster: Cluster, name: string, by = 1): void {
   cluster.counters.set(name, (cluster.counters.get(name) ?? 0) + by);
 }
 
-/** The wall clock in seconds, as in the API. */
+/** Returns the seconds since 1970, which is the API's unit of time. */
 export function seconds(cluster: Cluster): number {
   return cluster.sources.now() / 1000;
 }

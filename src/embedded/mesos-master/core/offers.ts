@@ -6,8 +6,8 @@ const defaultRefuseSeconds = 5;
 const maxRefuseSeconds = 365 * 24 * 3600;
 
 /**
- * Requests an allocation: at the end of this turn of the event loop, or with the next interval so that refusals can't
- * cause a busy loop.
+ * Requests a run of the allocator: `now` at the end of this turn of the event loop, or after the allocation `interval`,
+ * so that declined offers can't cause a busy loop.
  */
 export function requestAllocation(cluster: Cluster, when: 'now' | 'interval'): void {
   if (when === 'now') cluster.allocation = 'now';
@@ -26,14 +26,17 @@ export function dropOffer(cluster: Cluster, offer: Offer): void {
   cluster.frameworks.get(offer.frameworkId)?.offers.delete(offer.id);
 }
 
-/** Withdraws an offer without telling its framework. With filters, similar ones are held back for a while. */
+/**
+ * Withdraws an offer without telling its framework. With `filters`, its resources aren't offered to it again for a
+ * while.
+ */
 export function discardOffer(cluster: Cluster, offer: Offer, filters?: Filters): void {
   dropOffer(cluster, offer);
   const agent = cluster.agents.get(offer.agentId);
   if (!agent) return;
   release(agent, offer.resources);
   const framework = cluster.frameworks.get(offer.frameworkId);
-  if (framework && filters) refuse(cluster, framework, offer, offer.resources, filters);
+  if (framework && filters) refuse(cluster, framework, offer, filters);
   requestAllocation(cluster, 'interval');
 }
 
@@ -43,19 +46,20 @@ export function rescindOffer(cluster: Cluster, offer: Offer): void {
   discardOffer(cluster, offer);
 }
 
-/** Holds back offers of these resources of an agent, or parts of them, from a framework. */
+/**
+ * Keeps these resources of an agent, and any subset of them, from being offered to the framework for `refuse_seconds`.
+ */
 export function refuse(
   cluster: Cluster,
   framework: Framework,
-  from: { agentId: string; role: string },
-  resources: readonly Resource[],
+  { agentId, role, resources }: Pick<Offer, 'agentId' | 'role' | 'resources'>,
   filters: Filters,
 ): void {
   const ms = refuseMs(filters);
   if (ms === 0 || resources.length === 0) return;
   framework.filters.push({
-    agentId: from.agentId,
-    role: from.role,
+    agentId,
+    role,
     resources: unallocate(resources),
     until: cluster.sources.appMonotonic() + Math.max(ms, cluster.settings.allocationIntervalMs),
   });
@@ -66,7 +70,7 @@ function refuseMs({ refuse_seconds: given }: Filters): number {
   return Math.min(wanted, maxRefuseSeconds) * 1000;
 }
 
-/** An offer as a message, with resources in the format that the framework's capabilities ask for. */
+/** Converts an offer to its message, with the resources in the format that the framework's capabilities require. */
 export function offerMessage(cluster: Cluster, framework: Framework, offer: Offer): OfferMessage {
   const agent = cluster.agents.get(offer.agentId)!;
   const executors = [...agent.executors.values()].filter((executor) => executor.frameworkId === framework.id);

@@ -9,7 +9,10 @@ import {
 } from '../../../protocols/mesos/resources.ts';
 import type { OfferOperation, Resource } from '../../../protocols/mesos/types.ts';
 
-/** The change of resources by an operation, for the offer (allocated) and for the agent's total (`…Total`). */
+/**
+ * The resources that an operation consumes and makes. They are given twice: allocated to a role, as in the offer, and
+ * unallocated (`…Total`), as in the agent's total.
+ */
 export interface Conversion {
   consumed: Resource[];
   made: Resource[];
@@ -25,8 +28,8 @@ export function isConversion(operation: OfferOperation): boolean {
 }
 
 /**
- * The change of resources by RESERVE, UNRESERVE, CREATE or DESTROY, or why it is invalid.
- * @param role to which the offers are allocated
+ * Computes how RESERVE, UNRESERVE, CREATE or DESTROY converts resources, or why the operation is invalid.
+ * @param role the role that the offers are allocated to
  */
 export function convert(operation: OfferOperation, role: string): Conversion | { problem: string } {
   try {

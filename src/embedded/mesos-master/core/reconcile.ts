@@ -9,9 +9,9 @@ export interface Asked {
 }
 
 /**
- * Answers RECONCILE: an empty list asks for all known tasks, otherwise each named task gets an answer. There is no
- * answer yet for an unknown task whose agent (or, if no agent is named, any agent) is still expected to return after
- * this master's election.
+ * Handles RECONCILE by sending a status for each named task or, if the list is empty, for all known tasks. An unknown
+ * task gets no status while its agent (or any agent, if none is named) may still reregister with this newly elected
+ * master.
  */
 export function reconcile(cluster: Cluster, framework: Framework, asked: readonly Asked[]): void {
   const answers =

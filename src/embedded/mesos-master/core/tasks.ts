@@ -19,6 +19,8 @@ import {
 } from './model.ts';
 import { release, requestAllocation } from './offers.ts';
 
+/** The master's bookkeeping of tasks and executors: their statuses, the resources that they use, and their history. */
+
 /** States that require PARTITION_AWARE; other frameworks get TASK_LOST instead. */
 const partitionStates: ReadonlySet<TaskState> = new Set([
   'TASK_DROPPED',
@@ -33,7 +35,7 @@ export function stateFor(framework: Framework, state: TaskState): TaskState {
   return partitionStates.has(state) && !framework.capabilities.has('PARTITION_AWARE') ? 'TASK_LOST' : state;
 }
 
-/** A status from the master itself: without a uuid, so it needs no acknowledgement. */
+/** Creates a status whose source is the master. It has no uuid, so it needs no acknowledgement. */
 export function masterStatus(
   cluster: Cluster,
   fields: Omit<TaskStatus, 'source' | 'timestamp' | 'uuid' | 'task_id' | 'agent_id'> & {
@@ -76,7 +78,7 @@ function use(agent: Agent, framework: Framework, resources: readonly Resource[])
   framework.used = addResources(framework.used, resources);
 }
 
-/** Ends that use; free resources are offered at once. */
+/** Frees the resources of a task or an executor, and has them offered at once. */
 function endUse(cluster: Cluster, agent: Agent | undefined, frameworkId: string, resources: readonly Resource[]) {
   const framework = cluster.frameworks.get(frameworkId);
   if (framework) framework.used = subtractResources(framework.used, resources);
@@ -194,7 +196,7 @@ export function dropOldest(map: Map<string, unknown>, limit: number): void {
   }
 }
 
-/** The fields of the last status that later answers repeat. */
+/** Returns the fields of the task's last status that the master repeats in its own statuses. */
 export function lastKnown(task: Task): Pick<TaskStatus, 'healthy' | 'check_status' | 'container_status'> {
   const last = task.statuses.at(-1);
   return {

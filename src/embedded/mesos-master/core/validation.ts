@@ -18,21 +18,21 @@ import type {
 import { type Agent, type Framework, taskKey } from './model.ts';
 
 /**
- * Validates tasks and task groups, with the messages of the real master, since frameworks show and match them. Source:
- * src/master/validation.cpp and src/common/validation.cpp of Apache Mesos.
+ * Validates tasks and task groups. The messages are those of the upstream master, since frameworks show and match them.
+ * Each `validate…` function returns such a message, or undefined for valid input. Source: src/master/validation.cpp and
+ * src/common/validation.cpp of Apache Mesos.
  */
 
-/** Why an id is invalid; ids become parts of paths. */
+/** Ids become parts of file paths, which limits their length and characters. */
 export function idProblem(id: string): string | undefined {
   if (id === '') return 'ID must not be empty';
   if (id.length > 255) return 'ID must not be greater than 255 characters';
   if (id === '.' || id === '..') return `'${id}' is disallowed`;
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is refused
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what this check rejects
   if (/[\u0000-\u001f\u007f/\\]/.test(id)) return `'${id}' contains invalid characters`;
   return undefined;
 }
 
-/** Why a role is invalid. */
 export function roleProblem(role: string): string | undefined {
   if (role === '*') return undefined;
   if (role === '') return 'Empty role name is invalid';
@@ -45,7 +45,7 @@ export function roleProblem(role: string): string | undefined {
     if (part === '.' || part === '..') return `Role '${role}' cannot include '${part}' as a component`;
     if (part === '*') return `Role '${role}' cannot include '*' as a component`;
     if (part.startsWith('-')) return `Role component '${part}' is invalid because it begins with a dash`;
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is refused
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what this check rejects
     if (/[\u0000-\u0020\u007f]/.test(part))
       return `Role component '${part}' is invalid because it contains backspace or whitespace`;
   }
@@ -64,7 +64,7 @@ function readResources(resources: readonly Resource[] | undefined, role: string)
   }
 }
 
-/** The result of a check: what a launch needs, or why it is refused. */
+/** The result of a check: the resources that a launch needs, or why the launch is invalid. */
 export type Checked<T> = { problem: string } | ({ problem?: undefined } & T);
 
 interface Place {

@@ -6,10 +6,10 @@ import { connectAgent, hearAgent } from '../leader.ts';
 import { isAgentId } from '../registry/records.ts';
 import { leading, type MasterServer } from './server.ts';
 
-/** The registry has a node of ZooKeeper for each agent, which holds a megabyte. */
+/** Each agent's description must fit into one znode of the registry, which holds a megabyte. */
 const maxAgentBytes = 900_000;
 
-/** The private connection with the agents: see protocols/mesos/agent-link.ts. */
+/** The route for devcluster's own protocol between agents and the master. See protocols/mesos/agent-link.ts. */
 export function agentRoute(server: MasterServer): Route {
   return {
     method: '*',
@@ -47,7 +47,7 @@ function readMessage(text: string): AgentMessage {
   return parsed as AgentMessage;
 }
 
-/** Only agents of ours use this API; the check keeps other data from reaching the core. */
+/** Only embedded agents use this API, so a shallow check is enough to keep stray requests from reaching the core. */
 function shapeProblem(message: unknown): string | undefined {
   if (typeof message !== 'object' || message === null) return 'A message must be an object';
   const fields = message as Record<string, unknown>;

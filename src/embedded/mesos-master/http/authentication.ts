@@ -7,7 +7,7 @@ import type { HttpAnswer, HttpRequest } from '../../../support/http-server.ts';
 /** The parts of the API that the flags --authenticate_http_readonly, _readwrite and _frameworks protect. */
 export type Realm = 'readonly' | 'readwrite' | 'frameworks';
 
-/** The realm names in the real master's challenges. */
+/** The realm names in the upstream master's challenges. */
 const realmNames: Readonly<Record<Realm, string>> = {
   readonly: 'mesos-master-readonly',
   readwrite: 'mesos-master-readwrite',

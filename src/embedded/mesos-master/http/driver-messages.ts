@@ -25,7 +25,10 @@ import type {
 } from '../../../protocols/mesos/types.ts';
 import { callProblem } from './scheduler-api.ts';
 
-/** A message from a scheduler's driver. */
+/**
+ * A decoded message from a scheduler's driver. This file translates between the drivers' protobuf messages and the
+ * calls and events of the v1 API, which the core uses.
+ */
 export type DriverRequest =
   | {
       type: 'SUBSCRIBE';
@@ -37,8 +40,8 @@ export type DriverRequest =
   | { type: 'CALL'; call: SchedulerCall }
   /** Stop offers until it subscribes again. */
   | { type: 'DEACTIVATE'; frameworkId: string }
-  /** The driver must be told about an error. */
-  | { type: 'MISTAKE'; message: string };
+  /** The message is invalid, and the driver must be sent this error. */
+  | { type: 'INVALID'; message: string };
 
 const subscribing = (framework: FrameworkInfo, force: boolean): DriverRequest => {
   return { type: 'SUBSCRIBE', framework, suppressedRoles: [], offerConstraints: undefined, force };
@@ -53,13 +56,13 @@ const readers: Readonly<Record<string, (body: Buffer) => DriverRequest | undefin
   'mesos.scheduler.Call': readCall,
   ...reader<InternalRegisterFrameworkMessage>('RegisterFrameworkMessage', ({ framework }) =>
     framework.id?.value
-      ? { type: 'MISTAKE', message: "Registering with 'id' already set" }
+      ? { type: 'INVALID', message: "Registering with 'id' already set" }
       : subscribing(framework, false),
   ),
   ...reader<InternalReregisterFrameworkMessage>('ReregisterFrameworkMessage', ({ framework, failover }) =>
     framework.id?.value
       ? subscribing(framework, failover)
-      : { type: 'MISTAKE', message: "Re-registering without an 'id'" },
+      : { type: 'INVALID', message: "Re-registering without an 'id'" },
   ),
   ...reader<InternalUnregisterFrameworkMessage>('UnregisterFrameworkMessage', ({ framework_id }) =>
     calling({ type: 'TEARDOWN', framework_id }),
@@ -118,7 +121,7 @@ function readCall(body: Buffer): DriverRequest | undefined {
   };
 }
 
-/** @returns undefined for an invalid message: the real master ignores it too, and only logs that */
+/** @returns undefined for an invalid message, which the upstream master also ignores, apart from logging it */
 export function readDriverMessage(name: string, body: Buffer): DriverRequest | undefined {
   try {
     const request = readers[name]?.(body);
@@ -129,7 +132,7 @@ export function readDriverMessage(name: string, body: Buffer): DriverRequest | u
   }
 }
 
-/** What messages contain besides the event. */
+/** The details that a driver's messages need in addition to the event. */
 export interface DriverContext {
   /** The framework's id, if it has one. */
   frameworkId: string;
@@ -147,8 +150,8 @@ export interface Message {
 }
 
 /**
- * An event as a message for drivers; undefined for those that they don't know. As upstream, it isn't sent as a
- * `mesos.scheduler.Event`: the driver would then hide a status' uuid, which Marathon needs to acknowledge it.
+ * Converts an event to a driver's message, or returns undefined if drivers have none for it. As upstream, it isn't sent
+ * as a `mesos.scheduler.Event`: the driver would then hide a status' uuid, which Marathon needs to acknowledge it.
  */
 export function toDriverMessage(event: SchedulerEvent, context: DriverContext): Message | undefined {
   const framework_id = { value: context.frameworkId };
@@ -175,7 +178,8 @@ export function toDriverMessage(event: SchedulerEvent, context: DriverContext): 
         ...(executor_id && { executor_id }),
         ...(agent_id && { agent_id }),
       };
-      // With a pid it requests an acknowledgement. Old drivers send that to the pid, all others to the master.
+      // A pid in the message requests an acknowledgement. Old drivers send it to that pid, and all others to the
+      // master.
       const acknowledged = uuid === undefined ? { update } : { update: { ...update, uuid }, pid: context.master };
       return write<InternalStatusUpdateMessage>('StatusUpdateMessage', acknowledged);
     }

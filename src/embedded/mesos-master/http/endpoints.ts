@@ -11,7 +11,10 @@ import { frameworksView, slavesView, stateView, tasksView } from '../views/state
 import { rolesView, summaryView } from '../views/summary.ts';
 import { leaderBase, leading, type MasterServer, masterRoute } from './server.ts';
 
-/** The master's own endpoints. Source: the routes of src/master/master.cpp of Apache Mesos and recorded answers. */
+/**
+ * The master's endpoints outside of the v1 API, such as /state. Source: the routes of src/master/master.cpp of Apache
+ * Mesos, and recorded responses.
+ */
 export function endpointRoutes(server: MasterServer): Route[] {
   const whole = createCache();
   const present = createCache();
@@ -94,13 +97,13 @@ function withoutPast(cluster: Cluster): Cluster {
   return { ...cluster, frameworks, completedFrameworks: new Map() };
 }
 
-/** Invalid numbers mean the default, as in the real master. */
+/** As in the upstream master, an invalid number means the default. */
 function amount({ query }: HttpRequest, name: string, fallback: number): number {
   const text = query.get(name);
   return text !== null && /^\d+$/.test(text) ? Number(text) : fallback;
 }
 
-/** Many clients poll /state, which rarely changes. */
+/** Caches a serialised response until the cluster changes, because many clients poll /state. */
 function createCache() {
   let last: { leader: Leader; revision: number; text: string } | undefined;
   return (leader: Leader, make: () => object): string => {

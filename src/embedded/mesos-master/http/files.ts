@@ -4,7 +4,7 @@ import { systemCode } from '../../../support/errors.ts';
 import { type HttpAnswer, HttpError, type HttpRequest, type Route } from '../../../support/http-server.ts';
 import type { MasterServer } from './server.ts';
 
-/** The only file, under the name that the real master uses for its log. */
+/** The log is the only file that is served. It has the same virtual path as on the upstream master. */
 const logPath = '/master/log';
 
 /** /files/browse, read, download and debug for the master's log. Source: src/files/files.cpp of Apache Mesos. */
@@ -57,7 +57,10 @@ function wholeNumber(request: HttpRequest, name: string): number | undefined {
   return Number(text);
 }
 
-/** The file for a path of the API. @throws HttpError 404 */
+/**
+ * Resolves a virtual path of the API to a file on disk.
+ * @throws HttpError 404
+ */
 export function findFile(server: MasterServer, path: string): string {
   if (path === logPath && server.logFile !== undefined) return server.logFile;
   throw new HttpError(404, '');

@@ -32,16 +32,16 @@ interface Drivers {
 
 interface DriverLink {
   readonly context: DriverContext;
-  /** The answer to its subscription. */
+  /** The message that confirmed the driver's subscription. */
   registered?: Message;
   readonly link: ProcessLink;
 }
 
 /**
- * The API for schedulers with libmesos' driver, or another that uses libprocess. Their calls are messages, each a POST
- * that names its sender. Events are sent to them in the same way, over a connection from the master, whose end means
- * that the scheduler is gone. Invalid messages are ignored, never answered with an error. Source: src/sched/sched.cpp
- * and src/master/master.cpp of Apache Mesos.
+ * The API for schedulers that use libmesos' driver, or another driver that speaks libprocess. Each call is a message: a
+ * POST that names its sender. The master sends events in the same way over a connection of its own, and takes the end
+ * of that connection as the end of the scheduler. Invalid messages are ignored and get no error response. Source:
+ * src/sched/sched.cpp and src/master/master.cpp of Apache Mesos.
  */
 export function libprocessRoute(server: MasterServer, network: Network): Route {
   const drivers: Drivers = { server, network, links: new Map() };
@@ -64,7 +64,7 @@ function take(drivers: Drivers, leader: Leader, sender: Process, request: Driver
     case 'SUBSCRIBE':
       subscribe(drivers, leader, sender, request);
       return;
-    case 'MISTAKE':
+    case 'INVALID':
       complain(drivers, sender, request.message);
       return;
     case 'DEACTIVATE': {
@@ -91,7 +91,8 @@ function subscribe(
   const id = info.id?.value;
   const connected = drivers.links.get(pid);
   if (connected?.registered) {
-    // The driver repeats its request until it gets the answer. A second framework can't have the same address.
+    // A driver repeats its request until it is confirmed, so confirm it again. A request for another framework from the
+    // same address is ignored.
     if (!id || id === connected.context.frameworkId)
       connected.link.send(connected.registered.name, connected.registered.body);
     return;
@@ -116,8 +117,7 @@ function openDriver(drivers: Drivers, driver: Process, context: DriverContext, o
   const link = linkProcess(network, driver, context.master, () => {
     if (links.get(pid) === connected) links.delete(pid);
     onClose();
-    // If the driver is alive, it believes that it is connected: it would accept events from nobody else, and not
-    // reconnect.
+    // If the driver is still alive, it believes that it is connected and would never reconnect, so send it an error.
     if (!ended) complain(drivers, driver, 'Framework disconnected');
   });
   const connected: DriverLink = { context, link };
@@ -143,7 +143,7 @@ function openDriver(drivers: Drivers, driver: Process, context: DriverContext, o
   };
 }
 
-/** Tells a driver about an error, for example that it isn't connected; then its scheduler gives up. */
+/** Sends an error to a driver over a new connection. The error makes its scheduler abort. */
 function complain({ network, server }: Drivers, driver: Process, problem: string): void {
   const link = linkProcess(network, driver, server.info.pid ?? '', () => {});
   const { name, body } = errorMessage(problem);

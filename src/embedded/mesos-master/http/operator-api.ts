@@ -19,7 +19,7 @@ interface Handler {
   answer(context: { server: MasterServer; leader: Leader; call: MasterCall }): object | Promise<object> | undefined;
 }
 
-/** The payload of the answer, for each type of call; undefined for an answer that only has the type. */
+/** The read-only calls. Each handler returns the response's payload, or undefined if the response only has a type. */
 const handlers: Readonly<Partial<Record<Type, Handler>>> = {
   GET_HEALTH: { answer: () => ({ healthy: true }) },
   GET_VERSION: { answer: () => ({ version_info: versionInfo }) },
@@ -75,7 +75,7 @@ const handlers: Readonly<Partial<Record<Type, Handler>>> = {
   },
 };
 
-/** Calls that change something; the answer is an empty 200. Their payload is present. */
+/** The calls that change the cluster. The route has checked their payload, and responds with an empty 200. */
 const actions: Readonly<Partial<Record<Type, (leader: Leader, call: MasterCall) => void>>> = {
   TEARDOWN(leader, { teardown }) {
     const framework = leader.cluster.frameworks.get(teardown!.framework_id.value);
@@ -94,7 +94,7 @@ const actions: Readonly<Partial<Record<Type, (leader: Leader, call: MasterCall) 
   REACTIVATE_AGENT: (leader, call) => deactivate(leader, call.reactivate_agent!.agent_id, false),
 };
 
-/** POST /api/v1. Source: Master::Http::api of Apache Mesos and recorded answers. */
+/** The operator API, POST /api/v1. Source: Master::Http::api of Apache Mesos, and recorded responses. */
 export function operatorRoute(server: MasterServer): Route {
   return masterRoute('/api/v1', async (request, response) => {
     leading(server, request);

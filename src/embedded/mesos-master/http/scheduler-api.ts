@@ -9,12 +9,12 @@ import type { Framework } from '../core/model.ts';
 import { act, type Leader, subscribeFramework } from '../leader.ts';
 import { leading, type MasterServer, masterRoute } from './server.ts';
 
-/** Calls without a payload; that of the others is named like their type in lower case. */
+/** These calls need no payload. Every other call has one, in a field that is named like its type in lower case. */
 const withoutPayload: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPPRESS']);
 
 /**
- * POST /api/v1/scheduler. Source: Master::Http::scheduler of Apache Mesos and recorded answers; the order of the
- * checks is part of the protocol.
+ * The scheduler API, POST /api/v1/scheduler. The order of the checks is part of the protocol. Source:
+ * Master::Http::scheduler of Apache Mesos, and recorded responses.
  */
 export function schedulerRoute(server: MasterServer): Route {
   return masterRoute('/api/v1/scheduler', async (request, response) => {
@@ -49,7 +49,7 @@ export function schedulerRoute(server: MasterServer): Route {
   });
 }
 
-/** Why a call is invalid, in the real master's words. */
+/** Returns why a call is invalid, in the upstream master's words, or undefined if it is valid. */
 export function callProblem(call: SchedulerCall): string | undefined {
   if (call.type === undefined || call.type === 'UNKNOWN') return "Expecting 'type' to be present";
   const needed = withoutPayload.has(call.type) ? undefined : call.type.toLowerCase();
@@ -92,7 +92,10 @@ function answerCall(leader: Leader, call: SchedulerCall, streamId: string | unde
   return { status: call.type === 'UPDATE_FRAMEWORK' ? 200 : 202 };
 }
 
-/** Handles a call of a subscribed framework. @returns the error, for calls that have an answer */
+/**
+ * Handles a call of a subscribed framework.
+ * @returns the error message if an UPDATE_FRAMEWORK is invalid; other calls report their results as events
+ */
 export function takeCall(leader: Leader, framework: Framework, call: SchedulerCall): string | undefined {
   if (call.type !== 'UPDATE_FRAMEWORK') {
     act(leader, (cluster) => frameworkCall(cluster, framework, call));
@@ -103,7 +106,9 @@ export function takeCall(leader: Leader, framework: Framework, call: SchedulerCa
   return act(leader, (cluster) => updateFramework(cluster, framework, subscription));
 }
 
-/** All operations are unknown: they are complete or dropped before their call is answered. */
+/**
+ * Reports every operation as unknown, because this master completes or drops operations before it responds to ACCEPT.
+ */
 function unknownOperations({ reconcile_operations }: SchedulerCall): OperationStatus[] {
   return (reconcile_operations?.operations ?? []).map(({ operation_id, agent_id }) => ({
     operation_id,

@@ -25,7 +25,10 @@ export function masterRoute(path: string, handler: HttpHandler): Route {
   return { method: '*', path: new RegExp(`^(?:/master)?${path}/?$`), handler };
 }
 
-/** This master's state as the leader. @throws HttpError the answer of a master that doesn't lead */
+/**
+ * Returns this master's state as the leader. Handlers call it again after an `await`, since the leadership may be lost.
+ * @throws HttpError 307 to the leading master, or 503 if none is ready
+ */
 export function leading(server: MasterServer, request: HttpRequest): Leader {
   const leader = server.leader();
   if (leader) return leader;
@@ -33,7 +36,7 @@ export function leading(server: MasterServer, request: HttpRequest): Leader {
   throw toLeader(server, request);
 }
 
-/** Redirects (307) to the same path on the leading master, with a protocol-relative URL as in the real master. */
+/** Redirects (307) to the same path on the leading master. As upstream, the URL is protocol-relative. */
 function toLeader(server: MasterServer, request: HttpRequest): HttpError {
   const base = leaderBase(server, request);
   const path = request.url.startsWith('/master/') ? request.url : `/master${request.url}`;

@@ -12,9 +12,9 @@ import { parseState, type RegistryState, readRegistryFile, registryFile, toRecor
 import type { AgentRecords } from './records.ts';
 
 /**
- * In the releases 57d14b0 and b77af15, each master had a copy of the registry in a file, and the leader sent it to the
- * others at each change. Masters still accept such copies, since `up` replaces the nodes of a running cluster one after
- * the other. The first leader of today's version takes over the latest one.
+ * Supports the registry of the releases 57d14b0 and b77af15. There, each master had a copy of the registry in a file,
+ * and the leader sent it to this path of the others at each change. Masters still accept such copies, since `up`
+ * replaces the nodes of a running cluster one at a time. The first leader of a later release imports the latest copy.
  */
 const path = '/internal/registry';
 const answerMs = 1000;
@@ -26,7 +26,7 @@ export interface EarlierOptions {
   workDir: string;
   /** How many masters are a majority. */
   quorum: number;
-  /** Resolves when there are at least so many other masters. */
+  /** Resolves with the other masters as soon as there are at least `count` of them. */
   others: (count: number) => Promise<readonly MasterInfo[]>;
   network: Network;
   clock: Clock;
@@ -34,8 +34,8 @@ export interface EarlierOptions {
 }
 
 /**
- * The latest registry in the files of a majority of the masters: this one may have missed changes. Without a file, the
- * cluster is a new one.
+ * Reads the latest copy among a majority of the masters, because this master may have missed changes. If this master
+ * has no file, the cluster is new and the registry is empty.
  */
 export async function readEarlier({ workDir, quorum, others, ...options }: EarlierOptions): Promise<AgentRecords> {
   let latest = await readRegistryFile(workDir, options.log);
@@ -55,12 +55,12 @@ async function ask(master: MasterInfo, { httpAgent }: Network): Promise<Registry
 }
 
 function isLater({ revision: a }: RegistryState, { revision: b }: RegistryState, now: number): boolean {
-  // One from the future would stay the latest forever.
+  // A copy that is dated in the future would stay the latest forever.
   if (a.elected > now + clockToleranceMs) return false;
   return a.elected > b.elected || (a.elected === b.elected && a.count > b.count);
 }
 
-/** Lets masters read and write this one's copy. */
+/** The routes by which other masters read and replace this master's copy. */
 export function earlierRoutes(
   workDir: string,
   leader: () => unknown,

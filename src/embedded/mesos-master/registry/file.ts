@@ -11,7 +11,7 @@ import { type AgentRecord, type AgentRecords, isAgentId, isRegistration, type Re
 
 /** The content of `registry.json`, as all versions write it. */
 export interface RegistryState {
-  /** Undefined in those of the first two releases. */
+  /** The build that wrote the file. The first two releases didn't record it. */
   writtenBy?: Build | undefined;
   /**
    * Decides which master's copy is the latest one: when the leader that wrote it was elected (milliseconds since 1970),
@@ -30,8 +30,8 @@ export function registryFile(workDir: string): string {
 }
 
 /**
- * The registry of a master without ZooKeeper: a file.
- * @param workDir undefined: it is kept in memory only
+ * Opens the registry of a master without ZooKeeper, which is a JSON file in its work directory.
+ * @param workDir if undefined, the registry is kept in memory only
  */
 export async function openFileRegistry(workDir: string | undefined, clock: Clock, log: Logger): Promise<Registry> {
   const state = workDir === undefined ? undefined : await readRegistryFile(workDir, log);
@@ -64,13 +64,13 @@ export async function openFileRegistry(workDir: string | undefined, clock: Clock
   };
 }
 
-/** Reads the file in a master's folder; undefined if there is none, or if it is unreadable, and then it is kept. */
+/** Reads the registry file. Returns undefined if there is none, or if it is invalid; an invalid file is renamed. */
 export async function readRegistryFile(workDir: string, log: Logger): Promise<RegistryState | undefined> {
   const file = registryFile(workDir);
   const text = await readTextIfExists(file);
   const state = text === undefined ? undefined : parseState(text);
   if (text === undefined || state) return state;
-  // Otherwise the next change would overwrite it.
+  // Move the file aside, or the next change would overwrite it.
   const kept = `${file}.unreadable`;
   await rename(file, kept);
   log.error(

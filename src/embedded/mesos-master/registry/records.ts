@@ -1,11 +1,14 @@
 import type { AgentInfo } from '../../../protocols/mesos/types.ts';
 import type { AwaitedAgent, Cluster } from '../core/model.ts';
 
-/** What outlives a leader about an agent; never tasks or frameworks. */
+/**
+ * What the registry stores about one agent, for the next leader. Tasks and frameworks are never stored. These property
+ * names are a stored format.
+ */
 export interface AgentRecord {
-  /** Undefined while it isn't registered. */
+  /** Undefined while the agent isn't registered. */
   registered?: Omit<AwaitedAgent, 'id'> | undefined;
-  /** Since when; seconds since 1970. */
+  /** When the agent was marked as unreachable, or below as gone, in seconds since 1970. */
   unreachable?: number | undefined;
   gone?: number | undefined;
   deactivated?: true | undefined;
@@ -18,21 +21,27 @@ export type AgentRecords = ReadonlyMap<string, AgentRecord>;
  * The registry of a leading master. The next leader must wait for the agents in it before it may call a task unknown.
  */
 export interface Registry {
-  /** What the last leader left. */
+  /** The records that the previous leader stored. */
   readonly records: AgentRecords;
-  /** @param record undefined: the agent is forgotten */
+  /**
+   * Saves an agent's record, or removes it if `record` is undefined.
+   * @param record undefined: the agent is forgotten
+   */
   save(id: string, record: AgentRecord | undefined): void;
-  /** Resolves when everything so far is stored, and never if another master leads. @throws if it can't be stored */
+  /**
+   * Resolves when everything saved so far is stored. It never resolves if another master has taken over.
+   * @throws if the registry can't be written
+   */
   stored(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Ids of agents are names of files and of nodes in ZooKeeper. */
+/** Agent ids become names of files and znodes, which limits their length and characters. */
 export function isAgentId(id: unknown): boolean {
   return typeof id === 'string' && /^[\w-]{1,255}$/.test(id);
 }
 
-/** @returns undefined if there is nothing to remember */
+/** @returns undefined if the registry needs no record of this agent */
 export function recordOf(cluster: Cluster, id: string): AgentRecord | undefined {
   const agent = cluster.agents.get(id) ?? cluster.awaitedAgents.get(id);
   const record: AgentRecord = {

@@ -17,7 +17,7 @@ import { type AgentRecords, isAgentRecord, type Registry } from './records.ts';
  *
  *   writer          who wrote last, with its version and commit, and which batch it was
  *   agents/<id>     an `AgentRecord`
- *   since           the build that began it; until then, the files of earlier versions count
+ *   since           the build that imported the registry files of earlier releases; absent until then
  */
 const folder = 'agents';
 const since = 'since';
@@ -32,14 +32,17 @@ export interface SharedRegistryOptions {
   path: string;
   acl: readonly Acl[];
   masterId: string;
-  /** Returns what masters of earlier versions left. */
+  /** Reads the registry files of earlier releases. It is only called until they have been imported. */
   earlier: () => Promise<AgentRecords>;
   log: Logger;
   /** Called when another master has taken over, or the session has expired. */
   onLost: (reason: string) => void;
 }
 
-/** Takes over the right to write, and reads the registry that all masters share. @throws ZooKeeperError */
+/**
+ * Fences off earlier leaders from writing, and reads the registry that all masters share.
+ * @throws ZooKeeperError
+ */
 export async function openSharedRegistry(options: SharedRegistryOptions): Promise<Registry> {
   const { client, acl, log, onLost } = options;
   const base = childPath(options.path, 'registry');

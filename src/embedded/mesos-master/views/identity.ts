@@ -1,10 +1,10 @@
-/** Facts about this master that many answers include. Times in seconds since 1970. */
+/** The details about this master that several responses include. Times are in seconds since 1970. */
 export interface MasterFacts {
   startTime: number;
-  /** Undefined while it doesn't lead. */
+  /** Undefined until this master is elected. */
   electedTime: number | undefined;
   cluster: string | undefined;
   logDir: string | undefined;
-  /** As /flags shows them. */
+  /** All flags as text, as GET /flags shows them. */
   flags: Readonly<Record<string, string>>;
 }

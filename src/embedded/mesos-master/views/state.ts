@@ -15,7 +15,7 @@ import type { MasterFacts } from './identity.ts';
 
 /**
  * The JSON of the master's own endpoints (not of the v1 API). Times are seconds since 1970.
- * Source: src/master/readonly_handler.cpp, http.cpp and src/common/http.cpp of Apache Mesos, and recorded answers.
+ * Source: src/master/readonly_handler.cpp, http.cpp and src/common/http.cpp of Apache Mesos, and recorded responses.
  */
 
 /** GET /state. */
@@ -269,6 +269,9 @@ export function tasksView(cluster: Cluster, query: TaskQuery) {
   // A task without a status is the newest.
   const time = (task: Task) => task.statuses[0]?.timestamp ?? Number.POSITIVE_INFINITY;
   const direction = query.ascending ? 1 : -1;
-  tasks.sort((a, b) => (time(a) === time(b) ? 0 : time(a) < time(b) ? -direction : direction));
+  tasks.sort((a, b) => {
+    if (time(a) === time(b)) return 0;
+    return time(a) < time(b) ? -direction : direction;
+  });
   return { tasks: tasks.slice(query.offset, query.offset + query.limit).map(taskView) };
 }

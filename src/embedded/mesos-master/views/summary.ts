@@ -95,7 +95,7 @@ export interface RoleFacts {
   frameworks: string[];
 }
 
-/** Every known role, by name. */
+/** Collects the resources and frameworks of every known role, sorted by the role's name. */
 export function roleFacts(cluster: Cluster): RoleFacts[] {
   const roles = new Map<string, RoleFacts>();
   const role = (name: string) => {
@@ -128,7 +128,7 @@ export function roleFacts(cluster: Cluster): RoleFacts[] {
   return [...roles.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Amounts by name; for ranges and sets the number of members. */
+/** Sums resources by name. Ranges and sets count with their number of members. */
 export function quantities(resources: readonly Resource[]): Record<string, number> {
   const amounts: Record<string, number> = {};
   for (const { name, scalar, ranges, set } of [...resources].sort((a, b) => (a.name < b.name ? -1 : 1))) {

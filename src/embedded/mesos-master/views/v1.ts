@@ -6,7 +6,7 @@ import { quantities, roleFacts } from './summary.ts';
 
 /**
  * The messages of the v1 operator API in their JSON form.
- * Source: include/mesos/v1/master/master.proto, src/master/readonly_handler.cpp of Apache Mesos, recorded answers.
+ * Source: include/mesos/v1/master/master.proto, src/master/readonly_handler.cpp of Apache Mesos, recorded responses.
  */
 
 const nanoseconds = (seconds: number) => ({ nanoseconds: Math.round(seconds * 1e6) * 1000 });
