@@ -150,7 +150,7 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/testing.md', () => {
+describe('the files to begin with in docs/guides/tests-and-ci.md', () => {
   /** A block's first line names its file. */
   const fileOf = (content: string) => ({ name: /^\/\/ (\S+):/.exec(content)?.[1] ?? '', content });
 

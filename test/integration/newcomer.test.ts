@@ -1,6 +1,6 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
@@ -8,32 +8,23 @@ import { block, commandsOf } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
 import { callJson } from './in-process.ts';
+import { openReaderShell } from './reader-shell.ts';
 
 const root = join(import.meta.dirname, '../..');
-/** If npx doesn't find this devcluster, it must not download another. */
-const env = { npm_config_offline: 'true', npm_config_update_notifier: 'false', PASSWORD: 'open sesame' };
+const env = { PASSWORD: 'open sesame' };
 
-/** npx takes several times the CPU of most commands, so only the first command of each setting goes through it. */
-const quickNpx = `npx() { [ "$1" = devcluster ] && shift && '${process.execPath}' '${bin}' "$@"; };`;
-
-/** A reader's shell in a folder. */
-function shellIn(place: Workplace, cwd: string, preamble = quickNpx) {
-  const succeed = (line: string) => {
-    const { status, stdout } = spawnSync('sh', ['-c', `exec 2>&1; ${preamble} ${line}`], {
-      cwd,
-      env: place.environment as NodeJS.ProcessEnv,
-      encoding: 'utf8',
-      timeout: 120_000,
-    });
-    expect(status, `${line}\n${stdout}`).toBe(0);
-    return stdout;
-  };
-  /** Runs the commands of a block, which must succeed; returns a lookup of their output by a part of the command. */
-  const follow = (lines: string) => {
-    const outputs = commandsOf(lines).map((command) => ({ command, output: succeed(command) }));
-    return (part: string) => outputs.find(({ command }) => command.includes(part))?.output;
-  };
-  return { succeed, follow };
+/** Creates the project of the guide "Your first app", with devcluster installed in it. */
+async function createProject(): Promise<Workplace> {
+  const workspace = await createWorkplace({ env });
+  const pathOf = (name: string) => join(workspace.folder, name);
+  await mkdir(pathOf('node_modules/.bin'), { recursive: true });
+  await symlink(root, pathOf('node_modules/devcluster'));
+  await symlink(bin, pathOf('node_modules/.bin/devcluster'));
+  const scripts = { start: 'node server.js', test: 'echo at $MARATHON_URL' };
+  await writeFile(pathOf('package.json'), JSON.stringify({ scripts }));
+  await writeFile(pathOf('server.js'), block('helloServer'));
+  await writeFile(pathOf('marathon.json'), block('helloDefinition'));
+  return workspace;
 }
 
 /** A definition in which a block of members replaces those of the same names. */
@@ -46,9 +37,9 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   const clone = join(place.folder, 'devcluster');
   execFileSync('git', ['-c', 'safe.directory=*', 'clone', '--quiet', root, clone]);
   for (const folder of ['node_modules', 'dist']) await symlink(join(root, folder), join(clone, folder));
-  const { follow } = shellIn(place, clone);
+  const { follow } = openReaderShell(place, { cwd: clone });
 
-  expect(shellIn(place, clone, '').follow(block('start'))('up')).toContain('is ready in');
+  expect(openReaderShell(place, { cwd: clone, realNpx: true }).follow(block('start'))('up')).toContain('is ready in');
   await writeFile(join(clone, 'my-app.json'), block('firstApp'));
   const outputOf = follow(block('firstCommands'));
   expect(outputOf('deploy')).toContain('deployed: /my-app');
@@ -66,9 +57,20 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(place.leftovers()).toEqual([]);
 });
 
+it("a team's onboarding script starts the cluster with its apps and secrets", { timeout: 120_000 }, async () => {
+  const workspace = await createProject();
+  onTestFinished(() => workspace.close());
+  await writeFile(join(workspace.folder, 'devcluster.yml'), block('teamConfig'));
+  await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
+  openReaderShell(workspace).replay(block('runSetup'));
+  expect(await workspace.query('apps')).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
+  expect(await workspace.query('secret', 'list')).toMatchObject([{ name: 'API_KEY' }]);
+  expect(await readFile(join(workspace.folder, '.env.cluster'), 'utf8')).toMatch(/^MARATHON_URL=http:/m);
+});
+
 describe('in a project that has devcluster installed', { timeout: 120_000 }, () => {
   let place: Workplace;
-  let shell: ReturnType<typeof shellIn>;
+  let shell: ReturnType<typeof openReaderShell>;
   const save = (name: string, text: string) => writeFile(join(place.folder, name), text);
   const deployed = async (definition: string) => {
     await save('app.json', definition);
@@ -77,55 +79,48 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   const logsOf = async (id: string) => (await place.run('logs', id)).stdout;
 
   beforeAll(async () => {
-    place = await createWorkplace({ env });
-    shell = shellIn(place, place.folder);
-    await mkdir(join(place.folder, 'node_modules/.bin'), { recursive: true });
-    await symlink(root, join(place.folder, 'node_modules/devcluster'));
-    await symlink(bin, join(place.folder, 'node_modules/.bin/devcluster'));
-    await save('package.json', JSON.stringify({ scripts: { start: 'node server.js', test: 'echo at $MARATHON_URL' } }));
-    await save(
-      'server.js',
-      `require('http').createServer((q, s) => s.end()).listen(process.env.PORT, process.env.HOST);
-      console.log('my own server');`,
-    );
-    await place.json('up', '--nodes', '1', '--no-samples');
+    place = await createProject();
+    shell = openReaderShell(place);
+    shell.replay(block('startOneNode'));
   });
   afterAll(() => place.close());
 
-  it("README's definition runs one's own server.js", async () => {
-    await deployed(edited(block('firstApp'), block('ownServer')));
-    expect(await logsOf('/my-app')).toContain('my own server');
-    await callJson(place, 'remove', '/my-app');
+  it('the first app is deployed, changed and rolled back', async () => {
+    onTestFinished(() => void shell.run('devcluster remove /hello'));
+    shell.replay(block('deployHello'));
+    await save('marathon.json', block('helloDefinition').replace('"hello"', '"good morning"'));
+    shell.replay(block('changeHello'));
   });
 
   it("README's script starts and removes a cluster", async () => {
     await save('script.mjs', block('library'));
-    shell.succeed('node script.mjs');
+    shell.run('node script.mjs');
   });
 
-  it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the guestbook of docs/apps.md', 'install postgresql'))(
-    'the guestbook reaches its database',
+  it.skipIf(skipped(existsSync('/usr/lib/postgresql'), 'the database of the first app', 'install postgresql'))(
+    'a task reaches the database at the URL that the guide shows',
     async () => {
-      await save('marathon.json', block('guestbook'));
-      const outputOf = shell.follow(block('withDatabase'));
-      expect(outputOf('deploy')).toContain('/guestbook');
-      expect(outputOf('job run')).toMatch(/^hello$/m);
-      const query = await place.run('exec', '/guestbook', '--', 'sh', '-c', 'psql "$DATABASE_URL" -Atc "select 42"');
-      expect(query).toMatchObject({ code: 0, stdout: '42\n' });
+      shell.replay(block('addDatabase'));
+      const url = /in the cluster +(\S+)/.exec(block('addDatabase'))?.[1];
+      expect(shell.run(`devcluster job run -- psql ${url} -Atc 'select 42'`)).toMatch(/^42$/m);
     },
   );
 
   it('a debugger can attach', async () => {
-    await deployed(edited(block('guestbook'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
+    await deployed(edited(block('helloDefinition'), `${block('debugger')} "id": "/debugged", "healthChecks": []`));
     await expect.poll(() => logsOf('/debugged'), { timeout: 30_000 }).toContain('Debugger listening on ws://');
+  });
+
+  it('an app that is too large says what it needs, and runs once it is smaller', async () => {
+    onTestFinished(() => void shell.run('devcluster remove /hello'));
+    await deployed(block('helloDefinition'));
+    shell.replay(block('waitingApp'));
   });
 
   it('a deployment fails with the reason when its app crashes', async () => {
     const cmd = 'echo DATABASE_URL is not set >&2; exit 3';
-    await save('app.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
-    const { code, stderr } = await place.run('deploy', 'app.json');
-    const [reason = ''] = block('crashReason').replace('/my-app', '/crash').split(';');
-    expect([code, stderr]).toEqual([7, expect.stringMatching(reason.replace(/\d+ starts/, '\\d+ starts'))]);
+    await save('crash.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
+    shell.replay(block('crashingApp'));
     await callJson(place, 'remove', '/crash');
   });
 
@@ -147,8 +142,12 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
     expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
   });
 
+  it('`run` gives a command the address of a temporary cluster', () => {
+    openReaderShell(place, { realNpx: true }).replay(block('runCommand'));
+  });
+
   it("GitLab's script runs the project's tests with a cluster", () => {
     const script: string[] = parse(block('gitlab')).test.script;
-    expect(shellIn(place, place.folder, '').follow(script.join('\n'))('run')).toMatch(/^at http:/m);
+    expect(openReaderShell(place, { realNpx: true }).follow(script.join('\n'))('run')).toMatch(/^at http:/m);
   });
 });

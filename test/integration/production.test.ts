@@ -1,9 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runProductionExample } from '../support/production-example.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { block, findMissingLines } from '../support/manual.ts';
+import { copyProductionExample, expectProductionExampleRunning } from '../support/production-example.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
 import { call, callJson } from './in-process.ts';
+import { openReaderShell } from './reader-shell.ts';
 
 describe('a project with production definitions', () => {
   let workplace: Workplace;
@@ -16,9 +18,25 @@ describe('a project with production definitions', () => {
 
   beforeAll(async () => {
     workplace = await createWorkplace();
-    await runProductionExample(workplace);
+    await copyProductionExample(workplace);
+    const shell = openReaderShell(workplace);
+    shell.replay(block('initFrom'));
+    shell.replay(block('runProduction'));
+    await expectProductionExampleRunning(workplace);
   });
   afterAll(() => workplace.close());
+
+  it('has the devcluster.yml that the guide shows', async () => {
+    expect(findMissingLines(block('writtenConfig'), await readConfig())).toEqual([]);
+  });
+
+  it("takes the guide's patch at the end of its devcluster.yml", async () => {
+    const before = await readConfig();
+    const writeConfig = (text: string) => writeFile(join(workplace.folder, 'devcluster.yml'), text);
+    onTestFinished(() => writeConfig(before));
+    await writeConfig(before + block('patch'));
+    openReaderShell(workplace).replay(block('diffPatch'));
+  });
 
   it('is left with the one finding that only the user can solve', async () => {
     expect(await callJson(workplace, 'diff', join(workplace.folder, 'marathon'))).toMatchObject({

@@ -1,7 +1,22 @@
 import { readFileSync } from 'node:fs';
 
+const firstApp = 'docs/guides/first-app.md';
+const production = 'docs/guides/production-definitions.md';
+const team = 'docs/guides/team.md';
+const testsAndCi = 'docs/guides/tests-and-ci.md';
+const troubleshooting = 'docs/guides/troubleshooting.md';
+
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
-export const pages = ['README.md', 'docs/apps.md', 'docs/testing.md'] as const;
+export const pages = [
+  'README.md',
+  'docs/apps.md',
+  'docs/testing.md',
+  firstApp,
+  production,
+  team,
+  testsAndCi,
+  troubleshooting,
+] as const;
 type Page = (typeof pages)[number];
 
 /** The blocks that tests run, each with a text that no other block of its page has. */
@@ -10,29 +25,41 @@ export const runBlocks = {
   openAndDown: ['README.md', 'devcluster down'],
   firstApp: ['README.md', '"id": "/my-app"'],
   firstCommands: ['README.md', 'deploy my-app.json'],
-  ownServer: ['README.md', 'cd {{folder}}'],
   library: ['README.md', 'startCluster'],
-  guestbook: ['docs/apps.md', '"id": "/guestbook"'],
-  withDatabase: ['docs/apps.md', 'catalog add'],
   debugger: ['docs/apps.md', '--inspect'],
-  crashReason: ['docs/apps.md', 'exited with 3'],
   trash: ['docs/apps.md', 'trash restore'],
   setSecrets: ['docs/apps.md', 'secret set'],
   useSecrets: ['docs/apps.md', '{{secret.'],
   playbook: ['docs/apps.md', 'ansible-playbook'],
-  vitest: ['docs/testing.md', 'npx vitest run'],
-  nodeTest: ['docs/testing.md', 'node --test'],
-  gitlab: ['docs/testing.md', 'when: on_failure'],
+  startOneNode: [firstApp, 'devcluster up'],
+  helloServer: [firstApp, 'createServer'],
+  helloDefinition: [firstApp, '"id": "/hello"'],
+  deployHello: [firstApp, 'devcluster apps'],
+  changeHello: [firstApp, 'devcluster diff'],
+  addDatabase: [firstApp, 'catalog add'],
+  initFrom: [production, 'init --from'],
+  writtenConfig: [production, 'loadBalancer'],
+  runProduction: [production, 'devcluster apps'],
+  patch: [production, 'env.SMTP_HOST: localhost'],
+  diffPatch: [production, 'devcluster diff'],
+  teamConfig: [team, 'version: 1'],
+  setupScript: [team, 'onboard --yes'],
+  runSetup: [team, 'sh setup.sh'],
+  vitest: [testsAndCi, 'npx vitest run'],
+  nodeTest: [testsAndCi, 'node --test'],
+  runCommand: [testsAndCi, '/ping'],
+  gitlab: [testsAndCi, 'when: on_failure'],
+  waitingApp: [troubleshooting, 'cpus=8'],
+  crashingApp: [troubleshooting, 'crash.json'],
 } as const satisfies Record<string, readonly [Page, string]>;
 
 /** The blocks that can't run locally as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
-  ['README.md', '"image": "node:20"', 'pulls an image from a registry'],
-  ['docs/apps.md', '"image": "node:20"', 'pulls an image from a registry'],
   ['docs/apps.md', 'target add', 'needs a Marathon and a registry on other machines'],
-  ['docs/testing.md', 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
-  ['docs/testing.md', 'uses: OWNER/devcluster', "needs GitHub's runners"],
   ['docs/testing.md', 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
+  [firstApp, '"image": "node:20"', 'pulls an image from a registry'],
+  [team, 'npm pack', 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts'],
+  [testsAndCi, 'uses: OWNER/devcluster', "needs GitHub's runners"],
 ];
 
 /** The commands that are left out of blocks that run, and why. */
@@ -60,4 +87,45 @@ export function commandsOf(lines: string): string[] {
     .split(/\n| && /)
     .map((line) => line.replace(/ +# .*/, '').trim())
     .filter((command) => command !== '' && !(command in commandsNotRun));
+}
+
+/** Splits a transcript, in which commands begin with `$ `, into the commands and the output that it shows for each. */
+export function parseTranscript(transcript: string): { command: string; shown: string }[] {
+  return transcript
+    .split(/^\$ /m)
+    .slice(1)
+    .map((step) => {
+      const [command = '', ...shown] = step.split('\n');
+      return { command, shown: shown.join('\n') };
+    });
+}
+
+/** The parts of a line that differ between runs, and their replacements. */
+const varyingParts: readonly (readonly [RegExp, string])[] = [
+  [/\s+/g, ' '],
+  [/\b127(\.\d+){3}:\d+/g, 'ADDRESS'],
+  [/[\w-]+\.localhost:\d+/g, 'CLUSTER.localhost'],
+  [/Cluster '[\w-]+'/g, 'Cluster NAME'],
+  [/(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+Z)?/g, 'TIME'],
+  [/ in [\d.]+ s$/, ' in SECONDS'],
+  [/\.[\da-f]{8}\b/g, '.TASK'],
+  // On a busy machine, an app may have been started again before the command reports its crash.
+  [/after \d+ starts(.*?)(; next try in \d+ s)?$/, 'after SEVERAL starts$1'],
+  [/(npx |node )?\S*\bdevcluster(\.js)? up$/, 'devcluster up'],
+];
+
+const normalizeLine = (line: string) =>
+  varyingParts.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line.trim());
+
+/** Returns the lines that a page shows, but the real text lacks. A page may leave lines out, but not reorder them. */
+export function findMissingLines(shown: string, actual: string): string[] {
+  const actualLines = actual.split('\n').map(normalizeLine);
+  const missing: string[] = [];
+  let position = 0;
+  for (const line of shown.split('\n').filter((each) => each.trim() !== '')) {
+    const index = actualLines.indexOf(normalizeLine(line), position);
+    if (index === -1) missing.push(line);
+    else position = index + 1;
+  }
+  return missing;
 }

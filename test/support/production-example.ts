@@ -10,20 +10,29 @@ async function readFolder(folder: string): Promise<string[]> {
   return Promise.all((await readdir(folder)).sort().map((name) => readFile(join(folder, name), 'utf8')));
 }
 
+/** Copies the definitions of examples/production into the folder `marathon`. */
+export async function copyProductionExample(workplace: Workplace): Promise<void> {
+  await cp(example, join(workplace.folder, 'marathon'), { recursive: true });
+}
+
 /** Runs examples/production as its README says, and checks that all apps run from unchanged files. */
 export async function runProductionExample(workplace: Workplace): Promise<void> {
-  const copy = join(workplace.folder, 'marathon');
-  await cp(example, copy, { recursive: true });
+  await copyProductionExample(workplace);
   const init = await workplace.run('init', '--from', 'marathon');
   expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
   expect(init.stderr).toContain('mail.example.com leads out of the cluster, perhaps to production');
   expect(init.stderr).toContain('devcluster.yml has commented examples');
   await workplace.json('up');
+  await expectProductionExampleRunning(workplace);
+}
+
+/** Checks that all apps of examples/production run from unchanged files. */
+export async function expectProductionExampleRunning(workplace: Workplace): Promise<void> {
   const apps = await workplace.query<{ id: string; instances: number; tasksHealthy: number }[]>('apps');
   expect(apps.map(({ id, instances, tasksHealthy }) => `${id} ${tasksHealthy}/${instances}`).sort()).toEqual([
     '/library/api 1/1',
     '/library/store 1/1',
     '/library/web 3/3',
   ]);
-  expect(await readFolder(copy)).toEqual(await readFolder(example));
+  expect(await readFolder(join(workplace.folder, 'marathon'))).toEqual(await readFolder(example));
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { blocksOf, notRun, pages, runBlocks } from '../../support/manual.ts';
+import { blocksOf, findMissingLines, notRun, pages, parseTranscript, runBlocks } from '../../support/manual.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -12,11 +12,34 @@ it.each(pages)('every block of %s is run or listed in test/support/manual.ts', (
 });
 
 it('every block that is said to run is used by a test', () => {
-  const tests = ['newcomer', 'fixture-examples', 'ansible'].map((name) => read(`test/integration/${name}.test.ts`));
+  const tests = ['newcomer', 'fixture-examples', 'production', 'ansible'].map((name) =>
+    read(`test/integration/${name}.test.ts`),
+  );
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`block('${name}')`))).toEqual([]);
 });
 
-it('docs/testing.md installs the file that npm pack writes', () => {
+it('checks the blocks of every guide', () => {
+  const guides = readdirSync(new URL('../../../docs/guides', import.meta.url)).map((name) => `docs/guides/${name}`);
+  expect(pages).toEqual(expect.arrayContaining(guides));
+});
+
+it('splits a transcript into commands and their output', () => {
+  expect(parseTranscript('$ one\nfirst\n$ two "$X"\n')).toEqual([
+    { command: 'one', shown: 'first\n' },
+    { command: 'two "$X"', shown: '' },
+  ]);
+});
+
+it.each([
+  ['other addresses and times', 'at 127.0.0.1:80 in 1.5 s', 'at  127.9.9.9:8080 in 20 s', []],
+  ['lines that the page leaves out', 'a\nc', 'a\nb\nc', []],
+  ['another count', '/web 1/1', '/web 0/1', ['/web 1/1']],
+  ['another order', 'a\nb', 'b\na', ['b']],
+])('compares a transcript with output that has %s', (_difference, shown, actual, missing) => {
+  expect(findMissingLines(shown, actual)).toEqual(missing);
+});
+
+it('docs/guides/team.md installs the file that npm pack writes', () => {
   const { name, version } = JSON.parse(read('package.json'));
-  expect(read('docs/testing.md')).toContain(`/${name}-${version}.tgz`);
+  expect(read('docs/guides/team.md')).toContain(`/${name}-${version}.tgz`);
 });

@@ -3,7 +3,7 @@ import { dirname, join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../../..');
-const pages = ['', 'docs/', 'docs/development/', 'examples/vitest/']
+const pages = ['', 'docs/', 'docs/guides/', 'docs/development/', 'examples/vitest/', 'examples/production/']
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}${name}`))
   .filter((name) => name.endsWith('.md'));
 const textOf = (page: string) => readFileSync(join(root, page), 'utf8').replace(/^```.*?^```/gms, '');
@@ -25,7 +25,7 @@ describe.for(pages)('%s', (page) => {
 });
 
 it.each([
-  ['README.md', /^docs\/[^/]+$/],
+  ['README.md', /^docs\/(?!development\/)/],
   ['CONTRIBUTING.md', /^docs\/development\//],
 ])('%s leads to all of its pages', (from, own) => {
   const text = textOf(from);
@@ -57,7 +57,7 @@ describe('the package', () => {
   });
 
   it('has the pages for users, and all that they link to', () => {
-    const forUsers = pages.filter((page) => /^(README\.md|CHANGELOG\.md|docs\/[^/]+)$/.test(page));
+    const forUsers = pages.filter((page) => /^(README\.md|CHANGELOG\.md|docs\/(?!development\/).+)$/.test(page));
     const needed = forUsers.flatMap((page) => [page, ...linksOf(page).map(({ to }) => to)]);
     expect(needed.filter((path) => !isShipped(path))).toEqual([]);
   });
