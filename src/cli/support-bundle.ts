@@ -7,6 +7,7 @@ import { runChecks } from '../cluster/doctor/doctor.ts';
 import { listClusters } from '../cluster/list.ts';
 import { isPlanned } from '../cluster/record.ts';
 import { clusterStatus } from '../cluster/status.ts';
+import { toStoredNames } from '../cluster/stored-names.ts';
 import { secretStore } from '../operations/secrets.ts';
 import type { LogLine } from '../runtime/types.ts';
 import { messageOf } from '../support/errors.ts';
@@ -71,7 +72,7 @@ async function collectRaw(context: CommandContext, name: string): Promise<RawFil
     document('clusters.json', () => listClusters(clusters)),
     document('status.json', () => clusterStatus(clusters, name, askTroubles)),
   ];
-  if (record) files.push(document('record.json', async () => record));
+  if (record) files.push(document('record.json', async () => toStoredNames(record)));
   if (isPlanned(record)) {
     const { plan } = record;
     for (const service of (['marathon', 'mesos'] as const).filter((name) => plan.endpoints[name].length > 0))

@@ -58,8 +58,8 @@ function chooseInDocker(config: Choices, docker: EngineSurvey | undefined): Choi
   const survey = docker?.available ? docker : undefined;
   const missing = survey ? missingImages(config, survey) : ['the images'];
   const lacksCgroups = survey?.traits.cgroups === 'none';
-  const engine =
-    config.engine === 'auto' ? (missing.length === 0 && !lacksCgroups ? 'mesos' : 'embedded') : config.engine;
+  const bestEngine = missing.length === 0 && !lacksCgroups ? 'mesos' : 'embedded';
+  const engine = config.engine === 'auto' ? bestEngine : config.engine;
   if (lacksCgroups && realComponents(config, engine, suitableSet(survey.traits)).includes('mesos-agent'))
     throw new DevclusterError(
       'missing',
@@ -69,19 +69,16 @@ function chooseInDocker(config: Choices, docker: EngineSurvey | undefined): Choi
         hint: 'Rootless Docker can use them on a machine with cgroup v2 whose systemd delegates them to the user. Or use --engine embedded.',
       },
     );
-  const picked = [
-    ...(config.runtime === 'auto' ? [`Docker${survey ? ` ${survey.version}` : ''} (or --runtime process)`] : []),
-    ...(config.engine === 'auto'
-      ? [
-          engine === 'mesos'
-            ? 'the upstream programs (or --engine embedded, which starts faster)'
-            : lacksCgroups
-              ? "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)"
-              : 'the embedded servers (or --engine mesos, which pulls the upstream ones)',
-        ]
-      : []),
-  ];
+  const picked: string[] = [];
+  if (config.runtime === 'auto') picked.push(`Docker${survey ? ` ${survey.version}` : ''} (or --runtime process)`);
+  if (config.engine === 'auto') picked.push(describeEngineInDocker(engine, lacksCgroups));
   return { runtime: 'docker', engine, explanation: explain(picked) };
+}
+
+function describeEngineInDocker(engine: Engine, lacksCgroups: boolean): string {
+  if (engine === 'mesos') return 'the upstream programs (or --engine embedded, which starts faster)';
+  if (lacksCgroups) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";
+  return 'the embedded servers (or --engine mesos, which pulls the upstream ones)';
 }
 
 /** The images that the engine `mesos` would need and the Docker engine doesn't have. */
@@ -102,14 +99,12 @@ function chooseAsProcess(config: Choices, docker: EngineSurvey | undefined): Cho
       );
   const image = real.find((component) => config.components[component].image !== undefined);
   if (image) throw engineMissing(`the image of ${image}`, docker);
-  const picked = [
-    ...(config.runtime === 'auto' ? [`local processes (${whyNotDocker(docker)})`] : []),
-    ...(config.engine === 'auto'
-      ? [
-          `the embedded servers${real.length > 0 ? ` for all but ${real.join(', ')}` : ''} (the upstream ones run in Docker)`,
-        ]
-      : []),
-  ];
+  const picked: string[] = [];
+  if (config.runtime === 'auto') picked.push(`local processes (${whyNotDocker(docker)})`);
+  if (config.engine === 'auto') {
+    const exceptions = real.length > 0 ? ` for all but ${real.join(', ')}` : '';
+    picked.push(`the embedded servers${exceptions} (the upstream ones run in Docker)`);
+  }
   return { runtime: 'process', engine, explanation: explain(picked) };
 }
 

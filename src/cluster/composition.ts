@@ -4,7 +4,7 @@ import type { Composition } from '../runtime/docker/compose.ts';
 import { composeCluster, plannedSite } from '../runtime/docker/planned.ts';
 import type { ClusterContext } from './context.ts';
 import { isPlanned } from './record.ts';
-import { siteRequest } from './up.ts';
+import { siteRequest } from './up/allocate.ts';
 
 /**
  * The cluster as a compose file: the existing one, else the one that `up --runtime docker` would create.

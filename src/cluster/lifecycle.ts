@@ -28,7 +28,7 @@ export interface LifecycleResult {
 
 /** Stops a cluster, a node or a service; data and apps are kept. */
 export function stop(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, name, 'stop', options, async (cluster) => {
+  return change(context, { name, command: 'stop', wait: options.wait }, async (cluster) => {
     await stopParts(context, cluster, options);
     return inPhase(cluster.record, 'stopped', options);
   });
@@ -36,7 +36,7 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, name, 'start', options, async (found) => {
+  return change(context, { name, command: 'start', wait: options.wait }, async (found) => {
     const cluster = await repair(context, found);
     const statuses = await inspectToStart(cluster, options);
     const wider = await withFirstRelease(context, cluster, statuses, options);
@@ -46,7 +46,7 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
 }
 
 export function restart(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
-  return change(context, name, 'restart', options, async (found) => {
+  return change(context, { name, command: 'restart', wait: options.wait }, async (found) => {
     const cluster = await repair(context, found);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const wider = await withFirstRelease(context, cluster, statuses, options);
@@ -102,7 +102,7 @@ export function nodeFault(
   nodeName: string,
   options: LifecycleOptions,
 ): Promise<LifecycleResult> {
-  return change(context, name, `node ${fault}`, options, async ({ record, runtime }) => {
+  return change(context, { name, command: `node ${fault}`, wait: options.wait }, async ({ record, runtime }) => {
     const { plan } = record;
     const node = findNode(plan, nodeName);
     if (fault === 'partition' || fault === 'heal') await runtime.partition(plan, node, fault === 'partition');
@@ -111,19 +111,18 @@ export function nodeFault(
   });
 }
 
+/** Runs `work` while the cluster is locked, and stores the record that `work` returns if it is a new one. */
 async function change(
   context: ClusterContext,
-  name: string,
-  doing: string,
-  options: LifecycleOptions,
+  { name, command, wait }: { name: string; command: string; wait: boolean },
   work: (cluster: OpenCluster) => Promise<PlannedRecord>,
 ): Promise<LifecycleResult> {
   await refuseOthersFolder(context.records.paths);
   const lock = {
-    doing: verbatim`devcluster ${doing}`,
-    wait: options.wait,
+    doing: verbatim`devcluster ${command}`,
+    wait,
     signal: context.signal,
-    freesSpace: doing === 'stop',
+    freesSpace: command === 'stop',
   };
   return withClusterLock(context.records.paths, name, lock, async () => {
     const begun = performance.now();

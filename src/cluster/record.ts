@@ -14,6 +14,7 @@ import { makeFolder, overwriteJson, readTextIfExists, writeFileAtomic } from '..
 import { removeTree } from '../support/remove-tree.ts';
 import { useServicesOf } from './credentials.ts';
 import type { ClusterOwner } from './owner.ts';
+import { fromStoredNames, toStoredNames } from './stored-names.ts';
 
 /**
  * The stored record of a cluster, `<state>/<name>/cluster.json`. It is written before anything is started, so that the
@@ -90,7 +91,7 @@ export function createRecords(env: Readonly<Record<string, string | undefined>>)
     },
     async write(record) {
       if (record.plan) useServicesOf(record.plan, paths.cluster(record.name));
-      const json = `${JSON.stringify({ ...record, writtenBy: thisBuild() })}\n`;
+      const json = `${JSON.stringify(toStoredNames({ ...record, writtenBy: thisBuild() }))}\n`;
       try {
         await makeFolder(paths.cluster(record.name).folder);
         await writeFileAtomic(fileOf(record.name), json).catch((error: unknown) => {
@@ -133,7 +134,7 @@ function parse(text: string, name: string, file: string): ClusterRecord {
   if (typeof record?.format === 'number' && record.format > 1) throw tooNew(name, record.writtenBy);
   if (record?.format !== 1 || record.name !== name || !record.config?.components || !record.phase)
     throw unreadable(name, file, "it isn't the record of a cluster");
-  return migrateClusterRecord(record as ClusterRecord);
+  return migrateClusterRecord(fromStoredNames(record) as ClusterRecord);
 }
 
 function tooNew(name: string, by: Build | undefined): DevclusterError {

@@ -3,7 +3,7 @@ import type { ClusterContext, OpenCluster } from './context.ts';
 import { pullImages } from './images.ts';
 import { reportMissing, reportMove } from './missing-parts.ts';
 import type { PlannedRecord } from './record.ts';
-import { siteRequest } from './up.ts';
+import { siteRequest } from './up/allocate.ts';
 
 /**
  * Replaces parts of a cluster that were removed without devcluster, so that it can be started, and reports them.

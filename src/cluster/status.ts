@@ -1,7 +1,7 @@
 import type { MarathonClient } from '../clients/marathon.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import { publishedAddress } from '../components/context.ts';
-import type { Health } from '../components/definition.ts';
+import type { Health, Register } from '../components/definition.ts';
 import { definitions } from '../components/index.ts';
 import type { Engine, RuntimeKind } from '../config/types.ts';
 import { describeOther } from '../migrations/node-programs.ts';
@@ -9,6 +9,7 @@ import { componentsIn, hasService, servicesOf, unitOf } from '../plan/services.t
 import type { ClusterPlan, NodePlan, ServicePlan } from '../plan/types.ts';
 import { type Component, components, type EndpointName, portsOf, portTable } from '../protocols/components.ts';
 import { findOutage, type LostNodes, type Outage } from '../protocols/outage.ts';
+import { stoppedOnRequest } from '../runtime/stopped-services.ts';
 import type { PortsStatus, Runtime, UnitFailure, UnitStatus } from '../runtime/types.ts';
 import { describeOverload } from '../support/attentive-clock.ts';
 import { adaptCommands } from '../support/command-lines.ts';
@@ -139,40 +140,17 @@ export async function describe(
   // They explain the state of nodes, so they must not be older than that.
   const failing = runtime.inspectFailures?.(plan).catch(() => []);
 
-  // A leader that is cut off from the others believes for a while that it still leads.
-  const cutOff = ({ node }: { node: NodePlan }) => Number(nodeState(node, units) === 'partitioned');
-  const all = observed
-    .flatMap(({ node, services }) => services.map((each) => ({ node, ...each })))
-    .sort((a, b) => cutOff(a) - cutOff(b));
-  const leaderOf = (component: Component) =>
-    all.find(({ service, health }) => service.component === component && health.ready && health.leader);
-  const register = all.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
-  const present = componentsIn(plan);
+  const services = listPartitionedLast(observed, units);
   const clients = clientsOf(plan, timeoutMs);
-  const asked =
-    leaderOf('marathon') &&
+  const diagnosing =
+    findLeader(services, 'marathon') &&
     troubles?.(clients.marathon, clients.mesos, plan, lostNodes(plan, [...units.values()])).catch(() => undefined);
-  const figures = await Promise.all(
-    present.flatMap((component) => {
-      const leader = leaderOf(component);
-      const answer = leader && { url: leader.service.url ?? '', ...leader.health };
-      const counting = definitions[component].figures?.(answer, { timeoutMs });
-      const name = portTable[portsOf(component)[0]!].endpoint;
-      return counting ? [counting.then((counts) => [name, { leader: leader?.node.name ?? null, ...counts }])] : [];
-    }),
-  );
-  const known = await asked;
-
-  // Without a leader, any that is ready will do.
-  const leaders = Object.fromEntries(
-    present.map((component) => {
-      const able =
-        leaderOf(component) ?? all.find(({ service, health }) => service.component === component && health.ready);
-      return [component, able?.node.name];
-    }),
-  );
+  const figures = await fetchFigures(plan, services, timeoutMs);
+  const diagnosed = await diagnosing;
   const accessNotes = accessNotesOf(record, runtime);
   const [portForwarder, failures = []] = await Promise.all([ports, failing]);
+
+  const register = services.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
   const nodes = observed.map(
     ({ node, services }): NodeReport => ({
       name: node.name,
@@ -180,26 +158,7 @@ export async function describe(
       state: nodeState(node, units),
       ...warningOf(node, units, services),
       ...failureOf(node, units, failures),
-      services: services.map(({ service, state, health }) => {
-        const { registration } = definitions[service.component];
-        // Only the leading master knows which services are registered, if there is one.
-        const lost =
-          health.ready && register !== undefined && registration?.each && !registration.isIn(register, node.site);
-        const unit = units.get(unitOf(node, service).id);
-        return {
-          component: service.component,
-          state: state.state,
-          ready: health.ready && !lost,
-          leader: health.ready && health.leader,
-          url: service.url,
-          version: service.version,
-          engine: service.engine,
-          image: service.image,
-          pid: state.state === 'stopped' ? undefined : unit?.pid,
-          containerId: unit?.containerId,
-          reason: lost ? 'the leading master does not list it' : health.ready ? undefined : health.reason,
-        };
-      }),
+      services: services.map((service) => reportService({ node, ...service }, units, register)),
     }),
   );
 
@@ -210,12 +169,84 @@ export async function describe(
     engine: plan.engine,
     readyInSeconds: record.readyInSeconds,
     accessNotes: accessNotes.length > 0 ? accessNotes : undefined,
-    endpoints: endpointsByLeaders(plan, leaders),
+    endpoints: endpointsByLeaders(plan, chooseEndpointNodes(plan, services)),
     nodes,
     outage: outageOf(plan, [...units.values()]),
     portForwarder,
-    ...Object.fromEntries(figures),
-    troubles: known,
+    ...figures,
+    troubles: diagnosed,
+  };
+}
+
+/** A service with its state according to the runtime, and its response to a probe. */
+interface ObservedService {
+  node: NodePlan;
+  service: ServicePlan;
+  state: ReturnType<typeof serviceState>;
+  health: Health;
+}
+
+/** A partitioned leader believes for a while that it still leads, so searches must find the other nodes first. */
+function listPartitionedLast(
+  observed: Awaited<ReturnType<typeof observe>>['observed'],
+  units: ReadonlyMap<string, UnitStatus>,
+): ObservedService[] {
+  const rank = ({ node }: ObservedService) => Number(nodeState(node, units) === 'partitioned');
+  return observed
+    .flatMap(({ node, services }) => services.map((service) => ({ node, ...service })))
+    .sort((a, b) => rank(a) - rank(b));
+}
+
+function findLeader(services: readonly ObservedService[], component: Component): ObservedService | undefined {
+  return services.find(({ service, health }) => service.component === component && health.ready && health.leader);
+}
+
+/** Fetches the document's `mesos` and `marathon` fields from the leaders. */
+async function fetchFigures(
+  plan: ClusterPlan,
+  services: readonly ObservedService[],
+  timeoutMs: number,
+): Promise<Pick<StatusDocument, 'mesos' | 'marathon'>> {
+  const entries = componentsIn(plan).flatMap((component) => {
+    const leader = findLeader(services, component);
+    const leaderHealth = leader && { url: leader.service.url ?? '', ...leader.health };
+    const counting = definitions[component].figures?.(leaderHealth, { timeoutMs });
+    const field = portTable[portsOf(component)[0]!].endpoint;
+    return counting ? [counting.then((counts) => [field, { leader: leader?.node.name ?? null, ...counts }])] : [];
+  });
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+/** For each component, the node whose address is shown: the leader, or else any node on which the service is ready. */
+function chooseEndpointNodes(plan: ClusterPlan, services: readonly ObservedService[]): Leaders {
+  const choose = (component: Component) =>
+    findLeader(services, component) ??
+    services.find(({ service, health }) => service.component === component && health.ready);
+  return Object.fromEntries(componentsIn(plan).map((component) => [component, choose(component)?.node.name]));
+}
+
+/** @param register the services that have registered with the leading master; undefined if no master leads */
+function reportService(
+  { node, service, state: { state }, health }: ObservedService,
+  units: ReadonlyMap<string, UnitStatus>,
+  register: Register | undefined,
+): ServiceReport {
+  const { registration } = definitions[service.component];
+  const isUnregistered = register !== undefined && registration?.each && !registration.isIn(register, node.site);
+  const registrationProblem = isUnregistered ? 'the leading master does not list it' : undefined;
+  const unit = units.get(unitOf(node, service).id);
+  return {
+    component: service.component,
+    state,
+    ready: health.ready && !isUnregistered,
+    leader: health.ready && health.leader,
+    url: service.url,
+    version: service.version,
+    engine: service.engine,
+    image: service.image,
+    pid: state === 'stopped' ? undefined : unit?.pid,
+    containerId: unit?.containerId,
+    reason: health.ready ? registrationProblem : health.reason,
   };
 }
 
@@ -281,9 +312,6 @@ function serviceState(
   if (!stopped) return { state: 'running' };
   return { state: stopped.reason === stoppedOnRequest ? 'stopped' : 'failed', reason: stopped.reason };
 }
-
-/** The reason that runtimes give for a service that a command stopped. */
-const stoppedOnRequest = 'stopped on request';
 
 /**
  * The names of nodes that are down or cut off, and of agents that are stopped on others (`node-2/mesos-agent`): Mesos

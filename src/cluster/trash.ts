@@ -64,26 +64,30 @@ export async function trashBytes(plan: ClusterPlan, signal: AbortSignal): Promis
 }
 
 export function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
-  return change(trash, isPaused ? 'PUT' : 'DELETE', '/pause', undefined, signal);
+  return change(trash, { method: isPaused ? 'PUT' : 'DELETE', path: '/pause' }, signal);
 }
 
 export function putEntry(trash: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
-  return change(trash, 'PUT', `/${entry.id}`, entry, signal);
+  return change(trash, { method: 'PUT', path: `/${entry.id}`, json: entry }, signal);
 }
 
 export function removeEntry(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
   if (trash.state === 'unreachable' && trash.workDir) return deleteEntry(trash.workDir, id, signal);
-  return change(trash, 'DELETE', `/${id}`, undefined, signal);
+  return change(trash, { method: 'DELETE', path: `/${id}` }, signal);
 }
 
 export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): Promise<void> {
-  return change(trash, 'DELETE', `/${id}/mark`, undefined, signal);
+  return change(trash, { method: 'DELETE', path: `/${id}/mark` }, signal);
 }
 
 /** Waits for a task that still uses the volume. */
 export function swapEntry(trash: NodeTrash, id: string, swap: Swap, timeoutMs: number, signal: AbortSignal) {
   const retryable = (error: unknown) => error instanceof DevclusterError && error.kind === 'conflict';
-  return retry(() => change(trash, 'POST', `/${id}/swap`, swap, signal), { retryable, timeoutMs, signal });
+  return retry(() => change(trash, { method: 'POST', path: `/${id}/swap`, json: swap }, signal), {
+    retryable,
+    timeoutMs,
+    signal,
+  });
 }
 
 /** Copies an entry with its data, through this process: the nodes needn't reach each other. */
@@ -110,7 +114,11 @@ export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntr
   }
 }
 
-async function change({ node, url }: NodeTrash, method: string, path: string, json: unknown, signal: AbortSignal) {
+async function change(
+  { node, url }: NodeTrash,
+  { method, path, json }: { method: string; path: string; json?: unknown },
+  signal: AbortSignal,
+) {
   const hint = adaptCommands('See `devcluster status`.');
   const { status, text } = await httpJson(`${url}${path}`, { method, json, timeoutMs: workMs, signal }).catch(
     (cause: unknown) => {

@@ -32,14 +32,24 @@ export async function hasDataWithoutRecord(
 }
 
 /**
- * Removes what a failed `up` has created, while it still holds the cluster's lock. What can't be removed is reported,
- * and left for `down`.
+ * Rolls back a failed `up` if the cluster is new and `keepFailed` isn't set. The caller still holds the cluster's lock.
+ * @param record the record with which `up` began
  */
-export async function rollBack(
+export async function cleanUpAfterFailure(
   context: ClusterContext,
   record: ClusterRecord,
-  existing: 'nothing' | 'data',
+  { keepFailed }: { keepFailed: boolean },
 ): Promise<void> {
+  const existing = existingOf(record);
+  if (existing !== 'cluster' && !keepFailed) await rollBack(context, record, existing);
+  else if (record.phase === 'creating')
+    context.progress.warn(
+      adaptCommands`kept as it is: see \`devcluster status\` and \`devcluster logs\`, then \`${downCommand(record.name, existing)}\``,
+    );
+}
+
+/** Removes what a failed `up` has created. Whatever can't be removed is reported, and left for `down`. */
+async function rollBack(context: ClusterContext, record: ClusterRecord, existing: 'nothing' | 'data'): Promise<void> {
   const keepData = existing === 'data';
   const now = await context.records.read(record.name).catch(() => undefined);
   const title = `Removing the failed cluster${keepData ? ', except for its data' : ''}`;

@@ -6,6 +6,9 @@ import { decode, encode } from 'dns-packet';
 import { pack } from 'tar-stream';
 import { until } from './measure.mjs';
 
+/** The key under which cluster.json stores the allocation of the cluster, and of each node in the plan. */
+export const allocationKey = 'site';
+
 /**
  * @param cluster its plan and subnet, and what the engine told of its containers while they were there
  * @returns seconds until all were started and until all services did their part, and what removes everything
@@ -136,11 +139,11 @@ async function putFiles(container, plan, { Config }) {
 async function ready(plan) {
   // Nothing forwards the ports of these containers, so they are asked at their own addresses.
   const each = (component, ask) =>
-    plan.nodes.flatMap(({ site, units }) =>
+    plan.nodes.flatMap(({ [allocationKey]: allocation, units }) =>
       units
         .flatMap(({ services }) => services)
         .filter((service) => service.component === component)
-        .map(({ probe }) => ask(site.address, site.ports, probe)),
+        .map(({ probe }) => ask(allocation.address, allocation.ports, probe)),
     );
   const agents = each('mesos-agent', () => 1).length;
   const masters = each('mesos-master', (host, ports) => `http://${host}:${ports['mesos-master']}/state-summary`);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import Docker from 'dockerode';
 import { devcluster, median } from './measure.mjs';
-import { startBare } from './real-bare.mjs';
+import { allocationKey, startBare } from './real-bare.mjs';
 
 const runs = Number(process.argv[2] ?? 3);
 const set = process.argv[3];
@@ -64,11 +64,13 @@ async function round() {
   note('first start', of(/first start ([\d.]+)/));
   note('polling', of(/polling ([\d.]+)/));
   note('status', (await command('status')).seconds);
-  const { plan, site } = JSON.parse(readFileSync(join(state, 'devcluster', name, 'cluster.json'), 'utf8'));
+  const { plan, [allocationKey]: allocation } = JSON.parse(
+    readFileSync(join(state, 'devcluster', name, 'cluster.json'), 'utf8'),
+  );
   const found = await docker.listContainers({ filters: { label: [`devcluster.cluster=${name}`] } });
   const containers = await Promise.all(found.map(({ Id }) => docker.getContainer(Id).inspect()));
   note('down', (await command('down')).seconds);
-  const bare = await startBare(docker, { plan, subnet: site.subnet, containers });
+  const bare = await startBare(docker, { plan, subnet: allocation.subnet, containers });
   note('bare: all started', bare.startedSeconds);
   note('bare: ready', bare.readySeconds);
   note('bare: removal', await bare.remove());

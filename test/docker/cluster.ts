@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { labels } from '../../src/components/docker-names.ts';
 import { createDemultiplexer } from '../../src/protocols/docker-output.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
-import { ensureEmbeddedImage } from '../../src/runtime/docker/images/embedded-image.ts';
+import { ensureEmbeddedImage } from '../../src/runtime/docker/images/ensure-embedded.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import { httpCall } from '../../src/support/http-client.ts';
 import { silentProgress } from '../../src/support/progress.ts';

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PlannedRecord } from '../../src/cluster/record.ts';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { fromStoredNames } from '../../src/cluster/stored-names.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
 import { seesFolder } from '../../src/runtime/docker/own-folder.ts';
 import { skipped } from '../support/skipped.ts';
@@ -151,7 +152,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     // For the engine, this is a folder of its own process.
     const here = `/proc/self/task/${process.pid}`;
     const record = await readFile(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'), 'utf8');
-    const { plan } = JSON.parse(record) as PlannedRecord;
+    const { plan } = fromStoredNames(JSON.parse(record)) as PlannedRecord;
     const engine = openEngine(place.environment);
     expect(await engine.with((docker) => seesFolder(docker, plan, here))).toBe(false);
     expect(await engine.with((docker) => seesFolder(docker, plan, place.folder))).toBe(true);

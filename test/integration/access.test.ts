@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { PlannedRecord } from '../../src/cluster/record.ts';
+import { fromStoredNames } from '../../src/cluster/stored-names.ts';
 import { createZooKeeperClient } from '../../src/protocols/zookeeper/client.ts';
 import { systemClock } from '../../src/support/clock.ts';
 import { readTextIfExists } from '../../src/support/files.ts';
@@ -52,7 +53,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
       await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
       await callJson(place, 'up');
       const record = await readTextIfExists(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'));
-      const [node] = (JSON.parse(record ?? '') as PlannedRecord).plan.nodes;
+      const [node] = (fromStoredNames(JSON.parse(record ?? '')) as PlannedRecord).plan.nodes;
       address = node!.site.address;
       marathon = `http://${address}:${node!.site.ports.marathon}`;
       const { zookeeper, marathon: api, ...rest } = node!.site.ports;

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { PlannedRecord } from '../../src/cluster/record.ts';
+import { fromStoredNames } from '../../src/cluster/stored-names.ts';
 import type { Site } from '../../src/plan/types.ts';
 import { statePaths } from '../../src/runtime/paths.ts';
 import { httpCall } from '../../src/support/http-client.ts';
@@ -83,7 +85,8 @@ describe('a cluster that gets a load balancer', () => {
     await place.json('up', '--no-samples');
     writeFileSync(join(place.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
     await place.json('up');
-    site = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8')).site;
+    const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
+    site = (fromStoredNames(stored) as PlannedRecord).site;
     await deploy('one');
   });
   afterAll(() => place?.close());

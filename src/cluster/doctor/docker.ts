@@ -17,6 +17,7 @@ import { engineMessage, statusOf } from '../../runtime/docker/engine/errors.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { isObject } from '../../support/is-object.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 import { checkNodeImage } from './node-image.ts';
 
@@ -65,10 +66,9 @@ const kinds: Readonly<Record<keyof EngineInfo, (value: unknown) => boolean>> = (
 
 /** Picks the valid parts of an answer: any program may be listening there. @throws Error when there are none */
 function readInfo(answer: unknown): EngineInfo {
-  if (typeof answer !== 'object' || answer === null || Array.isArray(answer))
-    throw new Error('its description of itself is invalid');
-  const facts = Object.entries(kinds).filter(([name, fits]) => fits((answer as Record<string, unknown>)[name]));
-  return Object.fromEntries(facts.map(([name]) => [name, (answer as Record<string, unknown>)[name]]));
+  if (!isObject(answer)) throw new Error('its description of itself is invalid');
+  const validFields = Object.entries(kinds).filter(([name, isValid]) => isValid(answer[name]));
+  return Object.fromEntries(validFields.map(([name]) => [name, answer[name]]));
 }
 
 const gigabyte = 1e9;
@@ -134,19 +134,17 @@ export function machine(info: EngineInfo, { cgroups }: EngineTraits): Finding {
   const rootless = (info.SecurityOptions ?? []).some((option) => option.includes('name=rootless'));
   const desktop = /docker desktop/i.test(info.OperatingSystem ?? '');
   const title = `The Docker host: ${info.OperatingSystem ?? 'unknown'}, ${cgroups === 'none' ? 'no cgroups' : `cgroup ${cgroups}`}, storage ${info.Driver ?? 'unknown'}${rootless ? ', rootless' : ''}`;
-  const hints = [
-    ...(info.Driver === 'vfs'
-      ? ['The storage driver vfs copies whole images for each container: slow and large.']
-      : []),
-    ...(info.Driver === 'devicemapper' ? ['The storage driver devicemapper is no longer part of newer engines.'] : []),
-    ...(rootless ? ['Rootless Docker publishes on 127.0.0.1 only, so each node has a block of ports there.'] : []),
-    ...(cgroups === 'none'
-      ? ["Without cgroups it can't limit resources or end all processes of upstream agents, so these are refused."]
-      : info.MemoryLimit === false
-        ? ["It can't limit the memory of tasks."]
-        : []),
-    ...(desktop ? ["Nodes' own addresses can't be reached from this machine; published ports can."] : []),
-  ];
+  const hints: string[] = [];
+  if (info.Driver === 'vfs')
+    hints.push('The storage driver vfs copies whole images for each container: slow and large.');
+  if (info.Driver === 'devicemapper') hints.push('The storage driver devicemapper is no longer part of newer engines.');
+  if (rootless) hints.push('Rootless Docker publishes on 127.0.0.1 only, so each node has a block of ports there.');
+  if (cgroups === 'none')
+    hints.push(
+      "Without cgroups it can't limit resources or end all processes of upstream agents, so these are refused.",
+    );
+  else if (info.MemoryLimit === false) hints.push("It can't limit the memory of tasks.");
+  if (desktop) hints.push("Nodes' own addresses can't be reached from this machine; published ports can.");
   if (hints.length === 0) return { state: 'ok', title };
   return { state: info.Driver === 'vfs' || cgroups === 'none' ? 'warning' : 'note', title, hint: hints.join(' ') };
 }

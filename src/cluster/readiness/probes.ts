@@ -17,7 +17,8 @@ function explain(error: unknown): string {
     case 'ECONNREFUSED':
       return 'it does not listen yet';
     case 'ETIMEDOUT':
-      return messageOf(error).startsWith('no answer') ? 'it does not answer in time' : messageOf(error);
+      // The probe's own timeout has no `syscall`. The system's error has one, and its message names the address.
+      return (error as NodeJS.ErrnoException).syscall ? messageOf(error) : 'it does not answer in time';
     case 'ECONNRESET':
     case 'EPIPE':
       // Docker's proxies accept connections before the service listens.

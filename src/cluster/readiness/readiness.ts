@@ -167,28 +167,36 @@ function mayBeReady({ options, begunMs, checks }: Wait, { prompted, service }: C
   });
 }
 
+/** Updates what is known of a service, and of the services whose readiness depends on the leading master's register. */
 function take(wait: Wait, check: Check, health: Health, askedMs: number): void {
-  const { works, leads } = check;
-  const { reported, options } = wait;
+  const { works: workedBefore, leads: ledBefore } = check;
   check.works = health.ready;
   check.leads = health.ready && health.leader;
   if (!health.ready) check.reason = health.reason;
-  else {
-    // Servers with the same data have the same troubles, which are reported once.
-    const news = isPending(check) ? (health.troubles ?? []).filter((trouble) => !reported.has(trouble)) : [];
-    for (const trouble of news) options.progress.warn(`${check.id}: ${trouble}`);
-    for (const trouble of news) reported.add(trouble);
-  }
-  const isRegister = keepsRegister(check) && (check.leads || leads);
-  if (isRegister) {
-    wait.register = health.ready && health.leader ? health.register : undefined;
-    for (const each of wait.checks) if (each !== check && keepsRegister(each)) each.leads = false;
-  }
-  const judged = wait.checks.filter((each) => isPending(each) && (each === check || (isRegister && each.works)));
-  for (const each of judged) judge(wait, each, askedMs);
+  else if (isPending(check)) reportNewWarnings(wait, check, health.troubles ?? []);
+
+  const affectsRegister = keepsRegister(check) && (check.leads || ledBefore);
+  if (affectsRegister) updateRegister(wait, check, health);
+  const affected = wait.checks.filter((each) => isPending(each) && (each === check || (affectsRegister && each.works)));
+  for (const each of affected) judge(wait, each, askedMs);
   report(wait);
-  // Others may have waited for this.
-  if (check.works !== works || check.leads !== leads || !judged.every(isPending)) askAll(wait);
+
+  // Other services may have been waiting for this change.
+  if (check.works !== workedBefore || check.leads !== ledBefore || !affected.every(isPending)) askAll(wait);
+}
+
+/** Servers that share their data have the same warnings, so each warning is reported once. */
+function reportNewWarnings({ reported, options }: Wait, check: Check, warnings: readonly string[]): void {
+  for (const warning of warnings.filter((each) => !reported.has(each))) {
+    options.progress.warn(`${check.id}: ${warning}`);
+    reported.add(warning);
+  }
+}
+
+/** @param master a master that leads, or has just stopped leading */
+function updateRegister(wait: Wait, master: Check, health: Health): void {
+  wait.register = health.ready && health.leader ? health.register : undefined;
+  for (const each of wait.checks) if (each !== master && keepsRegister(each)) each.leads = false;
 }
 
 /** Finds out whether a service is ready, or what it lacks. */

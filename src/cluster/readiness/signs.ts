@@ -4,7 +4,7 @@ import type { Component } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 
 /** Messages by which Mesos, JVMs and Docker show what is missing, whichever program runs. The first match counts. */
-const general: readonly Sign[] = [
+const listGeneralSigns = (): Sign[] => [
   {
     code: 'OUT_OF_MEMORY',
     text: /Could not reserve enough space for (the )?.*object heap|Invalid maximum heap size|insufficient memory for the Java Runtime/,
@@ -45,7 +45,8 @@ const general: readonly Sign[] = [
 
 /** The known cause that the reason for a failure, or the service's last log lines, show. */
 export function signOf(component: Component, lines: readonly string[]): Omit<Sign, 'text'> | undefined {
-  const sign = [...(definitions[component].signs ?? []), ...general].find(({ text }) => text.test(lines.join('\n')));
+  const signs = [...(definitions[component].signs ?? []), ...listGeneralSigns()];
+  const sign = signs.find(({ text }) => text.test(lines.join('\n')));
   return sign && { code: sign.code, hint: sign.hint };
 }
 

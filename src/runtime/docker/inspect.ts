@@ -1,6 +1,7 @@
 import type Docker from 'dockerode';
 import { networkName, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
+import { listStoppedServices, stoppedOnRequest } from '../stopped-services.ts';
 import type { InspectOptions, UnitState, UnitStatus } from '../types.ts';
 import { containerName, hasHolder, isHost } from './containers.ts';
 import { containersOf, type OwnContainer } from './containers-of.ts';
@@ -113,11 +114,7 @@ async function stoppedServices(
 ): Promise<UnitStatus['stoppedServices']> {
   if (!isHost(unit)) return stoppedBySupervisor(docker, container, unit);
   const status = await readStatus(docker, container.id);
-  return (status?.services ?? []).flatMap((service) => {
-    if (service.state === 'stopped') return [{ component: service.component, reason: 'stopped on request' }];
-    if (service.state === 'waiting') return [{ component: service.component, reason: service.reason }];
-    return [];
-  });
+  return listStoppedServices(status?.services ?? []);
 }
 
 /** A supervisor in a service's own container has a file while its program is stopped on request. */
@@ -127,5 +124,5 @@ async function stoppedBySupervisor(docker: Docker, container: OwnContainer, unit
   if (!service || file === undefined) return [];
   // Not by copying the file: before Engine 25, that mounts the container's binds in it once more.
   const held = await succeedsInContainer(docker, container.id, ['/bin/sh', '-c', '[ -e "$0" ]', file]);
-  return held ? [{ component: service.component, reason: 'stopped on request' }] : [];
+  return held ? [{ component: service.component, reason: stoppedOnRequest }] : [];
 }

@@ -4,6 +4,7 @@ import type { ClusterPlan } from '../../plan/types.ts';
 import { createControlClient, type HostRecord } from '../../protocols/control.ts';
 import { valueOr } from '../../support/errors.ts';
 import type { ClusterPaths, NodePaths } from '../paths.ts';
+import { listStoppedServices } from '../stopped-services.ts';
 import type { UnitStatus } from '../types.ts';
 import { ensureSocket } from './control.ts';
 import { findHost } from './hosts.ts';
@@ -47,11 +48,7 @@ async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitS
 async function askHost(record: HostRecord): Promise<Pick<UnitStatus, 'stoppedServices' | 'lostMs' | 'other'>> {
   try {
     const status = await createControlClient(record.controlSocket, statusTimeoutMs).status();
-    const stoppedServices = status.services.flatMap((service) => {
-      if (service.state === 'stopped') return [{ component: service.component, reason: 'stopped on request' }];
-      if (service.state === 'waiting') return [{ component: service.component, reason: service.reason }];
-      return [];
-    });
+    const stoppedServices = listStoppedServices(status.services);
     // Hosts of the first release report less.
     const other = status.lostMs === undefined ? { age: 'first' as const } : compareProgram(status.build);
     return { stoppedServices, lostMs: status.lostMs, other };

@@ -40,6 +40,18 @@ async function dnsServer(addresses: readonly string[] | 'silent' | 'closed') {
   return (timeoutMs: number) => probe(service, node!, { timeoutMs });
 }
 
+describe('a probe that times out', () => {
+  it('says that the service does not answer in time', async () => {
+    const server = createServer((socket) => closing.push(() => socket.destroy())).listen(0, '127.0.0.1');
+    closing.push(() => server.close());
+    await once(server, 'listening');
+    const marathon = node!.units.flatMap(({ services }) => services).find(({ component }) => component === 'marathon')!;
+    const service = { ...marathon, probe: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } };
+    const health = await probe(service, node!, { timeoutMs: 50 });
+    expect(health).toEqual({ ready: false, reason: 'it does not answer in time' });
+  });
+});
+
 describe('asking Mesos-DNS whether it is ready', () => {
   it('succeeds when it gets an address over TCP', async () => {
     const ask = await dnsServer(['10.0.0.1']);

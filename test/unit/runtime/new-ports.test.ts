@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { PlannedRecord } from '../../../src/cluster/record.ts';
+import { fromStoredNames } from '../../../src/cluster/stored-names.ts';
 import type { PortName, Site } from '../../../src/plan/types.ts';
 import { findNewPorts } from '../../../src/runtime/places/new-ports.ts';
 import { skipped } from '../../support/skipped.ts';
@@ -11,7 +13,7 @@ const notLinux = skipped(process.platform === 'linux', 'ports of newer component
 /** The site of a released version, with a second node beside its own. */
 function siteOf(release: string): Site {
   const file = new URL(`../../fixtures/released/${release}/cluster.json`, import.meta.url);
-  const { site } = JSON.parse(readFileSync(file, 'utf8')) as { site: Site };
+  const { site } = fromStoredNames(JSON.parse(readFileSync(file, 'utf8'))) as PlannedRecord;
   const first = site.nodes[0]!;
   return { ...site, nodes: [first, { ...first, name: 'node-2', address: first.address.replace(/1$/, '2') }] };
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type Docker from 'dockerode';
-import { type Progress, silentProgress } from '../../../support/progress.ts';
-import { type StatePaths, statePaths } from '../../paths.ts';
+import type { Progress } from '../../../support/progress.ts';
+import type { StatePaths } from '../../paths.ts';
 import type { TarEntry } from '../engine/archive.ts';
 import type { EngineFacts } from '../engine/client.ts';
 import { unlessStatus } from '../engine/errors.ts';
@@ -52,25 +52,6 @@ export interface ImageOptions {
   canFallBack?: boolean | undefined;
   /** How long the check of a new image may take. */
   timeoutSeconds?: number | undefined;
-}
-
-/**
- * The image with the embedded servers, built and checked if the engine doesn't have it for this build.
- *
- * The tag's hash covers the size and time of the Node.js binary, not its content: reading that would take longer than
- * the rest of `up`.
- * @returns its reference
- * @throws DevclusterError
- */
-export async function ensureEmbeddedImage(
-  docker: Docker,
-  facts: EngineFacts,
-  options: ImageOptions = { paths: statePaths(), progress: silentProgress },
-): Promise<string> {
-  const image = preferredImage(facts);
-  if (await hasImage(docker, image.reference)) return image.reference;
-  const { provideImage } = await import('./provide.ts');
-  return provideImage(docker, facts, image, options);
 }
 
 /**

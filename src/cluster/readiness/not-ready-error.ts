@@ -1,0 +1,128 @@
+import { servicesOf } from '../../plan/services.ts';
+import type { NodePlan } from '../../plan/types.ts';
+import type { Component } from '../../protocols/components.ts';
+import type { Runtime } from '../../runtime/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { contention, describeContention } from '../../support/contention.ts';
+import { byDeadline } from '../../support/deadline.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { findFullDisk } from '../full-disk.ts';
+import { signOf, withoutNoise } from './signs.ts';
+import type { ReadinessFailure, ReadinessOptions } from './state.ts';
+
+type FailedWait = Pick<ReadinessOptions, 'plan' | 'deadline'> & { runtime: Runtime };
+
+/** How many of the failed service's last log lines the error shows. */
+const logLinesToShow = 15;
+
+/** More lines are read than shown, since a crashing program may write a stack trace after the reason. */
+const logLinesToRead = 100;
+
+/** How long after the deadline the runtime may take to report that Docker is gone. */
+const inspectGraceMs = 1000;
+
+export async function createNotReadyError(wait: FailedWait, failure: ReadinessFailure): Promise<DevclusterError> {
+  const dockerError = await findDockerOutage(wait);
+  if (dockerError) return dockerError;
+
+  const { component, reason, pending } = failure;
+  const node = wait.plan.nodes.find(({ name }) => name === failure.node)!;
+  const culprit = component ? `${node.name}/${component}` : node.name;
+  const fullLog = await lastLines(wait, { node, component });
+  const isUpstream = servicesOf(node).some((service) => service.component === component && service.engine === 'mesos');
+  const log = (isUpstream ? withoutNoise(fullLog) : fullLog).slice(-logLinesToShow);
+  const lines = describeWaitFailure(culprit, failure);
+  if (log.length > 0) lines.push(`The last log lines of ${culprit}:`, ...log.map((line) => `  ${line}`));
+
+  const sign = component && isUpstream ? signOf(component, [reason, ...fullLog]) : undefined;
+  const { kind, code, hint } = (await isDiskFull(wait.runtime, node)) ? diskFullCause() : findCause(failure, sign);
+  const details = { service: culprit, reason, pending, log };
+  return new DevclusterError(kind, code, lines.join('\n'), { hint, details });
+}
+
+/** If Docker is gone, nothing runs, and no service is at fault. */
+async function findDockerOutage({ runtime, plan, deadline }: FailedWait): Promise<DevclusterError | undefined> {
+  const inspectDeadline = (deadline ?? Number.POSITIVE_INFINITY) + inspectGraceMs;
+  const inspection = runtime.inspect(plan, { servicesOn: [] });
+  try {
+    await byDeadline(inspection, inspectDeadline, () => new Error('no answer'));
+    return undefined;
+  } catch (error) {
+    return error instanceof DevclusterError && error.code === 'NO_DOCKER' ? error : undefined;
+  }
+}
+
+/** @returns the first lines of the error's message */
+function describeWaitFailure(culprit: string, { component, reason, pending, limit }: ReadinessFailure): string[] {
+  if (!limit) return [`${culprit} ${component ? 'keeps exiting' : 'has ended'}: ${reason}`];
+  const within = `${limit.seconds} s for ${limit.of === 'service' ? 'this service' : 'everything'}`;
+  const lines = [`${culprit} did not get ready in time, ${within}: ${reason}`];
+  const others = pending.map(({ service }) => service).filter((service) => service !== culprit);
+  if (others.length > 0) lines.push(`Not ready either: ${shortList(others)}`);
+  const overload = describeContention(contention());
+  if (overload) lines.push(`Possible cause: ${overload}`);
+  return lines;
+}
+
+function shortList(words: readonly string[], most = 5): string {
+  const rest = words.length - most;
+  return rest > 1 ? `${words.slice(0, most).join(', ')} and ${rest} more` : words.join(', ');
+}
+
+/** Services report a full disk in different ways, or not at all, so it is checked here. */
+async function isDiskFull(runtime: Runtime, node: NodePlan): Promise<boolean> {
+  return runtime.kind === 'process' && (await findFullDisk(node.site.dataDir)) !== undefined;
+}
+
+function diskFullCause() {
+  const hint = adaptCommands('The disk is full. Free some space, then run `devcluster up` again.');
+  return { kind: 'missing', code: 'DISK_FULL', hint } as const;
+}
+
+/**
+ * Chooses the error's kind, code and hint. Nodes report why a service exited only as text, so that text is searched.
+ * @param sign the cause that an upstream program's log shows
+ */
+function findCause(failure: ReadinessFailure, sign: ReturnType<typeof signOf>) {
+  const { reason } = failure;
+  if (sign) return { kind: 'missing', ...sign } as const;
+  if (/EADDRINUSE|address already in use/i.test(reason)) {
+    const hint = adaptCommands(
+      'Another program has taken the port; stop that process, then run `devcluster up` again.',
+    );
+    return { kind: 'conflict', code: 'PORT_IN_USE', hint } as const;
+  }
+  if (/ENOSPC|no space left/.test(reason)) return diskFullCause();
+  // Embedded services write this sentence when they reject their stored data.
+  if (/Nothing was changed/.test(reason)) {
+    const hint = adaptCommands(
+      'Do what the reason says, then run `devcluster up` again. `devcluster down` is no repair: it deletes all apps and data of the cluster.',
+    );
+    return { kind: 'missing', code: 'DATA_DAMAGED', hint } as const;
+  }
+  return generalHint(failure);
+}
+
+function generalHint({ limit }: ReadinessFailure) {
+  if (!limit) {
+    const hint = adaptCommands('Its log says why; `devcluster up --keep-failed` keeps everything for a closer look.');
+    return { kind: 'timeout', code: 'SERVICE_FAILED', hint } as const;
+  }
+  const longer = limit.of === 'service' ? `timeouts.service above ${limit.seconds} in devcluster.yml` : '--timeout';
+  const hint = adaptCommands`Give it longer with ${longer}, or look closer with \`devcluster up --keep-failed\` and \`devcluster logs\`.`;
+  return { kind: 'timeout', code: 'NOT_READY', hint } as const;
+}
+
+async function lastLines(
+  { runtime, plan }: FailedWait,
+  part: { node: NodePlan; component: Component | undefined },
+): Promise<string[]> {
+  const lines: string[] = [];
+  try {
+    const options = { tail: logLinesToRead, follow: false, signal: AbortSignal.timeout(2000) };
+    for await (const line of runtime.logs(plan, part, options)) lines.push(line.text);
+  } catch {
+    // The logs only add details to the error.
+  }
+  return lines.slice(-logLinesToRead);
+}

@@ -1,0 +1,118 @@
+// The step of `up` in which the runtime reserves the cluster's allocation: the addresses, ports and folders of its nodes.
+import { presentIn } from '../../config/present.ts';
+import type { ClusterConfig, Engine } from '../../config/types.ts';
+import type { NodeSite, Site } from '../../plan/types.ts';
+import type { Runtime, SiteRequest } from '../../runtime/types.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import { DevclusterError } from '../../support/errors.ts';
+import { trace } from '../../support/trace.ts';
+import { realComponents } from '../choose.ts';
+import type { ClusterContext } from '../context.ts';
+import { withCredentials } from '../credentials.ts';
+import { canFallBack, insteadOfDocker } from '../fall-back.ts';
+import { reportMissing, reportMove } from '../missing-parts.ts';
+import { type ClusterRecord, isPlanned } from '../record.ts';
+import type { UpRun } from './run.ts';
+
+/** A cluster whose addresses and ports are reserved. Its record isn't stored yet. */
+export interface AllocatedCluster {
+  record: ClusterRecord & { site: Site };
+  runtime: Runtime;
+}
+
+/** Reserves addresses and ports, and tells the user what is new about them. */
+export async function allocateAddresses({ context, previous, record: initial }: UpRun): Promise<AllocatedCluster> {
+  const { progress } = context;
+  const { record, runtime, reserved } = await reserveWithFallback(context, initial, previous !== undefined);
+  const site = withCredentials(reserved, record.site, record.config, record.runtime);
+  trace('places reserved');
+
+  if (initial.site) reportMove(progress, initial.site, site);
+  const alreadyReported = previous?.site?.remarks ?? [];
+  for (const warning of site.remarks) if (!alreadyReported.includes(warning)) progress.note(warning);
+
+  return { runtime, record: { ...record, site, leftPlaces: findRemovedNodeAllocations(record, site) } };
+}
+
+/**
+ * If `auto` chose Docker, but Docker has no addresses or no working image for the cluster, this switches to local
+ * processes, and returns the changed record.
+ * @param existed whether the cluster existed before this command
+ */
+async function reserveWithFallback(
+  context: ClusterContext,
+  record: ClusterRecord,
+  existed: boolean,
+): Promise<{ record: ClusterRecord; runtime: Runtime; reserved: Site }> {
+  const { progress, records, signal } = context;
+  const runtime = await context.runtime(record.runtime);
+  if (existed && record.phase !== 'creating' && isPlanned(record)) await reportMissing(context, runtime, record.plan);
+  try {
+    return { record, runtime, reserved: await reserveInRuntime(runtime, record, existed) };
+  } catch (error) {
+    const fallback = canFallBack(record, existed) ? insteadOfDocker(record, error) : undefined;
+    if (!fallback || signal.aborted) throw error;
+    progress.note(fallback.explanation);
+    await runtime
+      .remove(record.name, { keepData: false })
+      .catch(() => progress.warn(adaptCommands('something may be left in Docker, which `devcluster prune` removes')));
+    await records.write(fallback.record);
+    return reserveWithFallback(context, fallback.record, existed);
+  }
+}
+
+/**
+ * A cluster keeps its addresses and ports. If they are taken now, it only gets new ones when no client can depend on the
+ * old ones: after `down --keep-data`, or if it was never ready. Task ports stay the same even then, because an agent
+ * with data refuses to start with other ones.
+ */
+async function reserveInRuntime(runtime: Runtime, record: ClusterRecord, existed: boolean): Promise<Site> {
+  const { name, config, engine, site, leftPlaces = [], phase } = record;
+  const request = { ...siteRequest(config, engine), canFallBack: canFallBack(record, existed) };
+  try {
+    const known = site && { ...site, nodes: [...site.nodes, ...leftPlaces] };
+    return await runtime.reserve(request, known);
+  } catch (error) {
+    const isTaken = error instanceof DevclusterError && error.kind === 'conflict';
+    const mayMove = !existed || phase === 'creating';
+    if (!isTaken || !mayMove || !site) throw error;
+    // An unfinished `up` may have left nodes running at the old addresses.
+    if (existed) await runtime.remove(name, { keepData: true });
+    const hasAgents = presentIn(config).includes('mesos-agent');
+    return runtime.reserve({ ...request, keptTaskPorts: hasAgents ? site.nodes : undefined });
+  }
+}
+
+/** The allocations to remember for nodes that have left the cluster. They are useless once the cluster has moved. */
+function findRemovedNodeAllocations(record: ClusterRecord, current: Site): NodeSite[] | undefined {
+  const known = [...(record.site?.nodes ?? []), ...(record.leftPlaces ?? [])];
+  const findCurrent = ({ name }: NodeSite) => current.nodes.find((node) => node.name === name);
+  const hasMoved = known.some((node) => (findCurrent(node) ?? node).address !== node.address);
+  const removed = known.filter((node) => !findCurrent(node));
+  return hasMoved || removed.length === 0 ? undefined : removed;
+}
+
+/** What a runtime needs to know to reserve ports and addresses for a cluster. */
+export function siteRequest(config: ClusterConfig, engine: Engine): SiteRequest {
+  const upstream = realComponents(config, engine);
+  return {
+    cluster: config.name,
+    nodes: config.nodes.map(({ name, control, taskPorts }) => ({
+      name,
+      control,
+      ...(taskPorts === undefined ? {} : { taskPorts }),
+    })),
+    components: presentIn(config),
+    ports: config.ports,
+    fixedPorts: config.network.fixedPorts,
+    dockerNetworks: config.network.dockerNetworks,
+    addresses: config.network.addresses,
+    publish: config.network.publish,
+    subnet: config.network.subnet,
+    timeoutSeconds: config.timeouts.up,
+    programs:
+      upstream.length === 0
+        ? undefined
+        : upstream.map((component) => ({ component, version: config.components[component].version })),
+  };
+}

@@ -1,0 +1,50 @@
+// The steps of `up` that replace a cluster's previous plan with the new one.
+import { makePlan } from '../../plan/plan.ts';
+import { settleAll } from '../../support/settle.ts';
+import { trace } from '../../support/trace.ts';
+import { comparePlans, type PlanChanges } from '../changes.ts';
+import type { OpenCluster } from '../context.ts';
+import { keptOn } from '../kept-on.ts';
+import type { PlannedRecord } from '../record.ts';
+import type { AllocatedCluster } from './allocate.ts';
+import type { UpRun } from './run.ts';
+
+/** A cluster with its new plan. */
+export interface PlannedCluster extends OpenCluster {
+  record: PlannedRecord & { outdatedUnits: readonly string[] };
+  /** How the new plan differs from the previous one. */
+  changes: PlanChanges;
+}
+
+/** Makes the new plan. Units that an interrupted `up` didn't get to restart stay outdated. */
+export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedCluster): PlannedCluster {
+  const plan = makePlan(record);
+  const changes = comparePlans(previous?.plan, plan);
+  const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits])];
+  return { record: { ...record, plan, outdatedUnits }, runtime, changes };
+}
+
+/** Stops the nodes that aren't configured any more. This must precede `savePlan`, since only the old plan has them. */
+export async function stopRemovedNodes(
+  { context: { progress }, previous }: UpRun,
+  { runtime, changes: { removedNodes } }: PlannedCluster,
+): Promise<void> {
+  const oldPlan = previous?.plan;
+  if (!oldPlan || removedNodes.length === 0) return;
+  const appsWithData = await keptOn(oldPlan, removedNodes);
+  const nodes = oldPlan.nodes.filter(({ name }) => removedNodes.includes(name));
+  await settleAll(nodes.map((node) => runtime.stop(oldPlan, node)));
+
+  const names = removedNodes.join(', ');
+  if (appsWithData.length === 0)
+    progress.note(`${names} left the cluster; what apps keep there comes back when it is added again`);
+  else
+    progress.warn(
+      `${names} left the cluster with data of ${appsWithData.join(', ')}, which comes back when it is added again`,
+    );
+}
+
+export async function savePlan({ context }: UpRun, { record }: PlannedCluster): Promise<void> {
+  await context.records.write(record);
+  trace('planned');
+}

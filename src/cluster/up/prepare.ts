@@ -1,0 +1,70 @@
+// The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
+import { dirname } from 'node:path';
+import { applyDefaults } from '../../config/defaults.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { ClusterConfig } from '../../config/types.ts';
+import { refuseSeed } from '../app-time.ts';
+import { refuseConflicts, refuseOtherData } from '../changes.ts';
+import { chooseRuntimeAndEngine } from '../choose.ts';
+import type { ClusterContext } from '../context.ts';
+import { refuseOtherOwner } from '../owner.ts';
+import { type ClusterRecord, newRecord } from '../record.ts';
+import { existingOf, hasDataWithoutRecord } from '../undo-up.ts';
+import type { UpOptions, UpRun } from './run.ts';
+
+/**
+ * A new cluster's record is stored here, before anything is started, so that `down` can remove whatever follows.
+ * @throws DevclusterError if the configuration doesn't fit the existing cluster, its kept data, or this machine
+ */
+export async function prepareRun(context: ClusterContext, options: UpOptions): Promise<UpRun> {
+  const { loaded, owner } = options;
+  const startedMs = performance.now();
+  const stored = await context.records.read(loaded.config.name);
+  refuseOtherOwner(stored, owner);
+
+  const config = applyStoredOverrides(loaded, stored);
+  const kept = stored?.phase === 'kept' ? stored : undefined;
+  const previous = kept ? undefined : stored;
+  if (previous) refuseConflicts(previous, config);
+  if (kept) refuseOtherData(kept, config);
+
+  const record: ClusterRecord = {
+    ...(previous ?? (await createInitialRecord(context, config, kept))),
+    config,
+    configFolder: loaded.file === undefined ? undefined : dirname(loaded.file),
+    configFile: loaded.file,
+    overrides: { ...stored?.overrides, ...loaded.overrides },
+    ...(owner && { owner }),
+  };
+  refuseSeed(config, record.engine);
+  if (!previous) await context.records.write(record);
+
+  const timings = { startedMs, pullSeconds: 0, imagesMs: startedMs };
+  return { context, options, previous, record, existing: existingOf(record), timings };
+}
+
+/**
+ * Settings that an earlier `up` got from flags or variables stay in effect until a flag, a variable or the file sets
+ * them again. A plain `up` therefore changes nothing.
+ */
+function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
+  if (!stored?.overrides) return loaded.config;
+  const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
+  return applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
+}
+
+/** @param kept the record that `down --keep-data` left; the new cluster takes over its addresses and ports */
+async function createInitialRecord(
+  context: ClusterContext,
+  config: ClusterConfig,
+  kept: ClusterRecord | undefined,
+): Promise<ClusterRecord> {
+  // Kept data belongs to one runtime and engine, so reuse both.
+  const desired = kept ? { ...config, runtime: kept.runtime, engine: kept.engine } : config;
+  const { runtime, engine, explanation } = chooseRuntimeAndEngine(desired, await context.survey(desired));
+  if (explanation) context.progress.note(explanation);
+
+  const record = newRecord({ name: config.name, runtime, engine, config });
+  if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
+  return kept?.site ? { ...record, site: kept.site, leftPlaces: kept.leftPlaces } : record;
+}

@@ -1,0 +1,39 @@
+import type { LoadedConfig } from '../../config/load.ts';
+import type { PullPolicy } from '../../runtime/types.ts';
+import type { ClusterContext } from '../context.ts';
+import type { ClusterOwner } from '../owner.ts';
+import type { ClusterRecord } from '../record.ts';
+import type { Existing } from '../undo-up.ts';
+
+export interface UpOptions {
+  loaded: LoadedConfig;
+  /** Which images of upstream programs to pull; default: the missing ones. */
+  pull?: PullPolicy;
+  /** Whether to keep a new cluster when its start fails. */
+  keepFailed: boolean;
+  /** Whether to wait for another command that is changing the cluster. */
+  wait: boolean;
+  /** Makes the cluster a temporary one. The cluster must be new, or belong to this owner already. */
+  owner?: ClusterOwner;
+}
+
+/** What the steps of one `up` share. */
+export interface UpRun {
+  readonly context: ClusterContext;
+  readonly options: UpOptions;
+  /** The record that the last command stored; undefined if there is no cluster, or only its kept data. */
+  readonly previous: ClusterRecord | undefined;
+  /** The record with the new configuration, before any step has changed the allocation or the plan. */
+  readonly record: ClusterRecord;
+  readonly existing: Existing;
+  readonly timings: UpTimings;
+}
+
+/** The steps update these. Moments are by `performance.now()`. */
+interface UpTimings {
+  /** When the command got the cluster's lock. */
+  readonly startedMs: number;
+  pullSeconds: number;
+  /** When all images were available and all rolling restarts were done. The start-up report counts from here. */
+  imagesMs: number;
+}

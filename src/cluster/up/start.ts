@@ -1,0 +1,128 @@
+// The steps of `up` that make the running cluster match its stored plan.
+import type { UnitStatus } from '../../runtime/types.ts';
+import { trace } from '../../support/trace.ts';
+import { pullImages } from '../images.ts';
+import { breakDown, breakdownLines, momentsOf } from '../readiness/start-up.ts';
+import type { Leaders } from '../readiness/state.ts';
+import { startAndWait, timeLimit, type WaitOptions } from '../readiness/wait.ts';
+import { findRenewals, type Renewal, renewNodes, withoutSteps } from '../renew-nodes.ts';
+import { stopFirstRelease } from '../stop-nodes.ts';
+import { doWork, findWork, type Work } from '../work.ts';
+import type { PlannedCluster } from './plan.ts';
+import type { UpRun } from './run.ts';
+
+/** How the running cluster differs from its plan. */
+export interface PendingWork {
+  /** What has to be started, resumed or reconnected. */
+  actions: readonly Work[];
+  /** The running units that have to be restarted. */
+  restarts: readonly Renewal[];
+  /** The ids of outdated units that run a newer devcluster, and are left for that version's next `up`. */
+  deferredUnits: readonly string[];
+}
+
+export async function pullMissingImages(
+  { context, options, timings }: UpRun,
+  { record, runtime }: PlannedCluster,
+): Promise<void> {
+  timings.pullSeconds = await pullImages(context, runtime, record, options.pull);
+  timings.imagesMs = performance.now();
+}
+
+export async function findPendingWork(run: UpRun, cluster: PlannedCluster): Promise<PendingWork> {
+  const { plan, outdatedUnits } = cluster.record;
+  const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
+  const { renewals, newer } = findRenewals(plan, statuses, outdatedUnits);
+  const deferredUnits = outdatedUnits.filter((id) => newer.includes(id));
+  if (deferredUnits.length > 0)
+    run.context.progress.note(`${deferredUnits.join(', ')} of a newer devcluster: changed by its next \`up\``);
+  return { actions: findWork(plan.nodes, statuses), restarts: renewals, deferredUnits };
+}
+
+/** A cluster without a previous plan has no units yet, so the runtime isn't queried. */
+async function inspectAfterStoppingIncompatibleNodes(
+  { context, previous }: UpRun,
+  { record, runtime }: PlannedCluster,
+): Promise<UnitStatus[]> {
+  if (!previous?.plan) return [];
+  const statuses = await runtime.inspect(record.plan);
+  const wereStopped = await stopFirstRelease(context, runtime, previous.plan, statuses);
+  return wereStopped ? runtime.inspect(record.plan) : statuses;
+}
+
+/**
+ * Restarts units one at a time. The record is updated after each, so that an interrupted `up` can be continued.
+ * @returns the actions that weren't carried out along the way
+ */
+export function restartOutdatedUnits(
+  run: UpRun,
+  cluster: PlannedCluster,
+  { actions, restarts }: PendingWork,
+): Promise<readonly Work[]> {
+  const stillOutdated = new Set(cluster.record.outdatedUnits);
+  return renewNodes(restarts, actions, buildWaitOptions(run, cluster), async ({ id }) => {
+    stillOutdated.delete(id);
+    await run.context.records.write({ ...cluster.record, outdatedUnits: [...stillOutdated] });
+    run.timings.imagesMs = performance.now();
+  });
+}
+
+/** Starts what doesn't run, and waits for all services. If nothing was down, the user sees no progress steps. */
+export async function startAndWaitUntilReady(
+  run: UpRun,
+  cluster: PlannedCluster,
+  pending: PendingWork,
+  remainingActions: readonly Work[],
+): Promise<Leaders> {
+  const { progress, signal } = run.context;
+  const { plan } = cluster.record;
+  const wasAnythingDown = pending.actions.length > 0;
+  const options = {
+    ...buildWaitOptions(run, cluster),
+    nodes: plan.nodes,
+    progress: wasAnythingDown ? progress : withoutSteps(progress),
+  };
+  const { imagesMs } = run.timings;
+  let firstStartMs = imagesMs;
+  const unitStartsMs = new Map<string, number>();
+
+  const { leaders, checks } = await startAndWait(options, (runtime) => {
+    const startedMs = performance.now();
+    return doWork(runtime, plan, remainingActions, {
+      signal,
+      onAsked() {
+        firstStartMs = performance.now();
+      },
+      onStarted({ id }) {
+        unitStartsMs.set(id, performance.now());
+        progress.detail(`${id} was started after ${((performance.now() - startedMs) / 1000).toFixed(2)} s`);
+      },
+    });
+  });
+  trace('ready');
+
+  if (wasAnythingDown) {
+    const services = momentsOf(checks, unitStartsMs);
+    const breakdown = breakDown({ imagesMs, askedMs: firstStartMs, readyMs: performance.now(), services });
+    for (const line of breakdownLines(breakdown)) progress.detail(line);
+  }
+  return leaders;
+}
+
+function buildWaitOptions(
+  { context, options }: UpRun,
+  { record, runtime }: PlannedCluster,
+): Omit<WaitOptions, 'nodes'> {
+  const { config, plan } = record;
+  const { givenTimeout } = options.loaded;
+  return {
+    runtime,
+    plan,
+    timeoutSeconds: givenTimeout ?? timeLimit(config, plan),
+    isRealTime: givenTimeout !== undefined,
+    serviceTimeoutSeconds: config.timeouts.service,
+    progress: context.progress,
+    signal: context.signal,
+    probe: context.probe,
+  };
+}
