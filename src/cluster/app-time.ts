@@ -1,3 +1,5 @@
+// The two controls that make tests repeatable, a random seed and an adjustable clock. Only embedded servers support
+// them.
 import type { ClusterConfig, Engine } from '../config/types.ts';
 import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
@@ -8,7 +10,7 @@ import { settleAll } from '../support/settle.ts';
 import { realComponents } from './choose.ts';
 
 /**
- * Real programs draw their own random numbers.
+ * Rejects a seed for a cluster with upstream programs, which draw their own random numbers.
  * @throws DevclusterError missing
  */
 export function refuseSeed(config: ClusterConfig, engine: Engine): void {
@@ -23,9 +25,9 @@ export function refuseSeed(config: ClusterConfig, engine: Engine): void {
 }
 
 /**
- * Advances the clock of apps equally on all of these nodes: delays, checks and time limits of Marathon, the masters and the agents.
- * Sessions, elections and connections keep real time.
- * @throws DevclusterError missing for a cluster with a real Marathon or real agents
+ * Advances the app clock by the same amount on all of these nodes. That clock drives the delays, checks and timeouts of
+ * Marathon, the masters and the agents. Sessions, elections and connections keep using real time.
+ * @throws DevclusterError missing for a cluster with an upstream Marathon or upstream agents
  */
 export async function advanceTime(
   runtime: Runtime,

@@ -7,7 +7,10 @@ import { probe } from './readiness/probes.ts';
 
 const probeTimeoutMs = 2000;
 
-/** The URLs at which a browser reaches apps through the load balancer, by the ids of those with a virtual host. */
+/**
+ * Finds the URLs at which a browser reaches apps through the load balancer, by app id. Only apps with a virtual host
+ * have one.
+ */
 export async function findBalancerUrls(plan: ClusterPlan, apps: readonly BalancedApp[]): Promise<Map<string, string>> {
   const exposed = apps.filter((app) => listServices(app).some(({ virtualHosts }) => virtualHosts.length > 0));
   const address = exposed.length > 0 ? await findBalancerAddress(plan) : undefined;

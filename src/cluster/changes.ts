@@ -1,3 +1,5 @@
+// Compares a new configuration with an existing cluster: which changes `up` must reject, and which nodes and units the
+// others affect.
 import { engineOf } from '../components/image-sets.ts';
 import { presentIn } from '../config/present.ts';
 import type { ClusterConfig, Engine, RuntimeKind } from '../config/types.ts';
@@ -17,7 +19,7 @@ export interface PlanChanges {
 }
 
 /**
- * Refuses changes of what can't be changed while the cluster exists.
+ * Rejects a configuration that changes settings which are fixed for as long as the cluster exists.
  * @throws DevclusterError conflict
  */
 export function refuseConflicts(record: ClusterRecord, config: ClusterConfig): void {
@@ -55,8 +57,8 @@ export function refuseConflicts(record: ClusterRecord, config: ClusterConfig): v
 }
 
 /**
- * Refuses what can't use the data that was kept: another runtime, which has its files elsewhere, and another engine,
- * which can't read them.
+ * Rejects a configuration that couldn't use the data that `down --keep-data` has kept. Another runtime stores its files
+ * elsewhere, and another engine can't read them.
  * @throws DevclusterError conflict
  */
 export function refuseOtherData(record: ClusterRecord, config: ClusterConfig): void {
@@ -77,7 +79,7 @@ function refuseOtherEngines(record: ClusterRecord, config: ClusterConfig): void 
   }
 }
 
-/** An agent that offers less than before refuses to start, since its tasks may use all of it. */
+/** An agent refuses to start with fewer resources than before, since its tasks may be using all of them. */
 function refuseSmallerAgents(record: ClusterRecord, config: ClusterConfig): void {
   if (record.config.components['mesos-agent'].leftOut) return;
   if (record.config.platform === 'dcos' && config.platform !== 'dcos')

@@ -10,16 +10,17 @@ import { DevclusterError } from '../support/errors.ts';
 export interface Choice {
   runtime: RuntimeKind;
   engine: Engine;
-  /** What `auto` chose, why, and how to get the alternative; undefined if the configuration left no choice. */
+  /** Tells the user what `auto` chose, why, and how to get the alternative; undefined if nothing was left to choose. */
   explanation: string | undefined;
 }
 
 type Choices = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 'images' | 'network'>;
 
 /**
- * Chooses where a new cluster runs, and with whose programs. What the configuration names is used or refused; `auto`
- * uses what this machine has, and never the network. The runtime finds out whether a real program is installed.
- * @param docker undefined where the configuration doesn't depend on it
+ * Chooses where a new cluster runs (the runtime) and whose servers it uses (the engine). An explicit setting is either
+ * used or rejected. `auto` picks from what this machine already has, and never uses the network. Whether an upstream
+ * program is installed is checked later, by the runtime.
+ * @param docker the detected Docker engine; undefined if the configuration doesn't depend on Docker
  * @throws DevclusterError missing
  */
 export function chooseRuntimeAndEngine(config: Choices, docker: EngineSurvey | undefined): Choice {
@@ -39,7 +40,7 @@ function needsProcesses(config: Choices): boolean {
 }
 
 /**
- * Refuses combinations that can't work, whatever `auto` would choose for the rest.
+ * Rejects combinations of embedded and upstream components that can't work together.
  * @throws DevclusterError usage
  */
 function refuseMixes(config: Choices, engine: Engine, suitable: ImageSetName | undefined): void {
@@ -121,7 +122,7 @@ function lowerFirst(text: string): string {
   return text.charAt(0).toLowerCase() + text.slice(1);
 }
 
-/** The components that run as real programs. */
+/** Lists the components that run as upstream programs instead of embedded servers. */
 export function realComponents(
   config: Pick<ClusterConfig, 'components' | 'images'>,
   engine: Engine,

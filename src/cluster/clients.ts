@@ -3,8 +3,8 @@ import { createMesosClient, type MesosClient } from '../clients/mesos.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 
 /**
- * Clients for a cluster's Marathon and Mesos, to be used on this machine.
- * @param timeoutMs for one answer; default: the clients' own
+ * Creates clients that reach a cluster's Marathon and Mesos from the host machine.
+ * @param timeoutMs the timeout for one response; default: the clients' own
  */
 export function clientsOf(plan: ClusterPlan, timeoutMs?: number): { marathon: MarathonClient; mesos: MesosClient } {
   return {
@@ -13,7 +13,7 @@ export function clientsOf(plan: ClusterPlan, timeoutMs?: number): { marathon: Ma
   };
 }
 
-/** The URL, on the laptop, of the agent that the master knows as `slave(1)@ip:port`. */
+/** Translates an agent's pid, `slave(1)@ip:port`, to the URL at which the host machine reaches that agent. */
 function agentUrl(plan: ClusterPlan, pid: string): string {
   const address = pid.slice(pid.indexOf('@') + 1);
   for (const { site } of plan.nodes)

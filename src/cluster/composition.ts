@@ -7,7 +7,8 @@ import { isPlanned } from './record.ts';
 import { siteRequest } from './up/allocate.ts';
 
 /**
- * The cluster as a compose file: the existing one, else the one that `up --runtime docker` would create.
+ * Describes a cluster as a Docker Compose file. If the cluster doesn't exist in Docker, this describes the one that `up
+ * --runtime docker` would create.
  * @throws DevclusterError missing when no Docker engine answers
  */
 export async function composition(

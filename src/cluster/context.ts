@@ -15,7 +15,7 @@ export interface ClusterContext {
   /** Aborted when the user interrupts the command. */
   signal: AbortSignal;
   runtime(kind: RuntimeKind): Promise<Runtime>;
-  /** The state of the Docker engine, read once; undefined for a cluster that doesn't depend on it. */
+  /** Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. */
   survey(config: Pick<ClusterConfig, 'runtime'>): Promise<EngineSurvey | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;

@@ -8,8 +8,9 @@ import { knowServer } from '../support/known-servers.ts';
 import { createPeerKeys } from '../support/peer-keys.ts';
 
 /**
- * Adds credentials for clients to the site, if the configuration wants them; an existing cluster keeps its own.
- * @throws DevclusterError missing: in containers
+ * Adds credentials for clients to the allocation, if the configuration requires them. An existing cluster keeps the
+ * ones that it has.
+ * @throws DevclusterError missing if the cluster runs in Docker
  */
 export function withCredentials(
   site: Site,
@@ -32,8 +33,8 @@ export function withCredentials(
 }
 
 /**
- * Adds the credentials in a cluster's record to all later calls to its services, and the key that spares the services
- * from looking up the caller. Neither is sent to another user who listens at the address of a service that is down.
+ * Makes all later requests to the cluster's services carry its credentials, and a key that saves the services from
+ * looking up the caller. Neither is sent to another user who listens at the address of a service that is down.
  */
 export function useServicesOf(plan: ClusterPlan, { keysDir }: ClusterPaths): void {
   const credentials = credentialsOf(plan);

@@ -10,7 +10,7 @@ import { uninstallResolver } from './resolver.ts';
 export interface DownOptions {
   keepData: boolean;
   wait: boolean;
-  /** Asked when the cluster is locked, for a removal that was decided earlier. */
+  /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
 }
 
@@ -29,7 +29,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
       const isListed = (await records.names()).includes(name);
       const record = await readable(context, name, options);
       if (!isListed && !record) {
-        // Left by a process that was killed before it wrote a record, or by somebody who removed the record.
+        // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
         await removeEverywhere(context, name, options.keepData);
         return false;
       }
@@ -48,7 +48,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
   );
 }
 
-/** Without a record it isn't known where the cluster ran, so it is removed wherever it may have. */
+/** Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes. */
 async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<void> {
   await (await context.runtime('process')).remove(name, { keepData });
   const docker = await context.survey({ runtime: 'auto' });
@@ -70,7 +70,7 @@ export async function downAll(context: ClusterContext, options: DownOptions): Pr
   return removed;
 }
 
-/** A record that can't be read must not keep a cluster from being removed, but without one its data would be lost. */
+/** An unreadable record must not prevent a removal. With `keepData` it does, since kept data needs its record. */
 async function readable(
   context: ClusterContext,
   name: string,

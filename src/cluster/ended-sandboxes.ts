@@ -1,3 +1,5 @@
+// Counts and removes the sandboxes of ended tasks for `prune`: through the agents of a running cluster, or directly on
+// the disk for a stopped one.
 import { servicesOf } from '../plan/services.ts';
 import type { NodePlan } from '../plan/types.ts';
 import { type EndedSandboxes, endedSandboxesPath } from '../protocols/budgets.ts';
@@ -13,19 +15,19 @@ export interface ClusterSandboxes {
   name: string;
   count: number;
   bytes: number;
-  /** Those that have any. */
+  /** The nodes that have such sandboxes. */
   nodes: NodeSandboxes[];
-  /** The nodes that can't tell, and why. */
+  /** The nodes whose sandboxes couldn't be counted, and why. */
   skipped: { node: string; why: string }[];
 }
 
-/** An agent that answers at all does so within this time; one that is paused never does. */
+/** A working agent responds to `/health` within this time; a paused one never does. */
 const answerMs = 3000;
 /** Counting and removing may mean millions of files. */
 const workMs = 600_000;
 const notRunning = "the agent isn't running";
 
-/** The ended sandboxes of all clusters, except those of tests and the given ones. */
+/** Finds the sandboxes of ended tasks in all clusters, except temporary clusters and the named ones. */
 export async function findEndedSandboxes(
   context: ClusterContext,
   except: readonly string[],
@@ -40,7 +42,7 @@ async function findIn(context: ClusterContext, { name, phase, plan }: PlannedRec
   const isStopped = await isStoppedHere(context, name).catch(() => false);
   const find = async (node: NodePlan) => {
     if (isStopped) return stoppedSandboxes(context, name, node);
-    // The ports of a cluster that doesn't run may be another one's by now.
+    // The ports of a cluster that doesn't run may belong to another cluster by now.
     if (phase !== 'up') throw new Error(notRunning);
     return askAgent(node, context.signal);
   };
@@ -58,7 +60,7 @@ async function findIn(context: ClusterContext, { name, phase, plan }: PlannedRec
   };
 }
 
-/** Real agents have no way to remove sandboxes on request. */
+/** Upstream agents can't remove sandboxes on request. */
 function hasOwnAgent(node: NodePlan): boolean {
   return servicesOf(node).some(({ component, engine }) => component === 'mesos-agent' && engine === 'embedded');
 }

@@ -22,8 +22,8 @@ export function clusterEnvironment(plan: ClusterPlan, endpoints: Endpoints = {})
   const others = componentsIn(plan).flatMap((component) =>
     Object.entries(definitions[component].variables?.(plan.endpoints.zookeeper) ?? {}),
   );
-  // Schedulers that use libmesos tell the masters this address, to which these connect. By default it would be the
-  // machine's host name, which is a loopback address on Debian.
+  // A scheduler that uses libmesos announces LIBPROCESS_IP, and the masters connect back to it. The default would be
+  // the machine's host name, which is a loopback address on Debian.
   const own = componentsIn(plan).includes('mesos-master') && ownAddressTowards(plan.nodes[0]!.site.address);
   return {
     DEVCLUSTER_NAME: plan.name,

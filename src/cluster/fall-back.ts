@@ -4,9 +4,9 @@ import { type Choice, chooseRuntimeAndEngine } from './choose.ts';
 import type { ClusterRecord } from './record.ts';
 
 /**
- * Whether a cluster may get local processes instead of Docker: not if it has had a place or data there, or if the user
- * asked for Docker, by name or by something that only runs there.
- * @param lives whether it existed before this command
+ * Whether a cluster may fall back from Docker to local processes. It may not if it already has an allocation or data in
+ * Docker, or if the user asked for Docker, either by name or through a setting that needs it.
+ * @param lives whether the cluster existed before this command
  */
 export function canFallBack(record: ClusterRecord, lives: boolean): boolean {
   const isNew = !lives && !record.site && !record.hasData;
@@ -15,8 +15,8 @@ export function canFallBack(record: ClusterRecord, lives: boolean): boolean {
 }
 
 /**
- * The record of a cluster that can fall back, when the engine has no place or no working image for it.
- * @returns undefined if the engine is not to blame for the error
+ * Switches a record to local processes, after Docker had no addresses or no working image for the cluster.
+ * @returns undefined if Docker isn't the cause of the error
  */
 export function insteadOfDocker(
   record: ClusterRecord,

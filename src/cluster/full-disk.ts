@@ -7,7 +7,7 @@ import { sizeText } from '../support/size-text.ts';
 
 /** A disk on which a cluster can't write. Commands print it with `--json`. */
 export interface FullDisk {
-  /** A folder on it. */
+  /** A folder on that disk. */
   path: string;
   lacks: 'space' | 'inodes';
   /** The size of the cluster's trash, if it has any data. */
@@ -19,7 +19,10 @@ const least = { bytes: 256 << 10, inodes: 16 };
 /** ext4 counts up to 16 MiB as free that it keeps for itself, even from root. */
 const keptFromRootBytes = 16 << 20;
 
-/** What a file system has run out of, if anything. @param isRoot root may also use the reserved blocks */
+/**
+ * Finds out whether a file system has run out of space or of inodes.
+ * @param isRoot root may also use the reserved blocks
+ */
 export function lackOf(
   { bsize, blocks, bavail, bfree, files, ffree }: Omit<StatsFs, 'type'>,
   isRoot: boolean,
@@ -30,7 +33,9 @@ export function lackOf(
   return files > 0 && ffree < least.inodes ? 'inodes' : undefined;
 }
 
-/** Checks the disk that has this folder, or would have it. Undefined if it isn't full, or that isn't known. */
+/**
+ * Checks the disk that holds this folder, or its nearest parent. Returns undefined unless the disk is known to be full.
+ */
 export async function findFullDisk(path: string): Promise<FullDisk | undefined> {
   for (let folder = path; ; folder = dirname(folder))
     try {
@@ -45,7 +50,7 @@ export function describeFullDisk({ path, lacks }: FullDisk): string {
   return `The disk is full: no ${lacks === 'space' ? 'space is' : 'inodes are'} left for ${path}`;
 }
 
-/** Users who look for space in the cluster's own folder would delete its apps and volumes. */
+/** The hint warns against freeing space in the cluster's own folder, which would delete its apps and volumes. */
 export function fullDiskHint({ path, lacks, trashBytes }: FullDisk): string {
   const trash = trashBytes
     ? adaptCommands` The trash has ${sizeText(trashBytes)} of removed apps' data: \`devcluster trash\` lists it, and \`devcluster trash empty APP\` deletes an app's for good.`

@@ -5,7 +5,7 @@ import type { ClusterContext } from './context.ts';
 import type { PlannedRecord } from './record.ts';
 
 /**
- * Pulls missing images of the cluster's real programs.
+ * Pulls the images of the cluster's upstream programs; by default only the missing ones.
  * @returns the seconds that it took; they don't count as the cluster's start-up time
  */
 export async function pullImages(

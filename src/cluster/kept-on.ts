@@ -2,10 +2,10 @@ import { nodeOfTask } from '../plan/task-address.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 import { clientsOf } from './clients.ts';
 
-/** The answer only makes a warning clearer. */
+/** The timeout is short, because the result only adds detail to a warning. */
 const timeoutMs = 2000;
 
-/** The apps and pods with data on some of the nodes; none if no Marathon answers. */
+/** Finds the ids of apps and pods with persistent volumes on any of these nodes; none if Marathon doesn't respond. */
 export async function keptOn(plan: ClusterPlan, nodes: readonly string[]): Promise<string[]> {
   if (plan.endpoints.marathon.length === 0) return [];
   const { marathon } = clientsOf(plan, timeoutMs);

@@ -1,3 +1,5 @@
+// The commands that change an existing cluster without changing its configuration: `stop`, `start`, `restart`, and the
+// node faults. Each holds the cluster's lock.
 import type { NodePlan } from '../plan/types.ts';
 import type { Runtime, UnitStatus } from '../runtime/types.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
@@ -63,7 +65,10 @@ export function restart(context: ClusterContext, name: string, options: Lifecycl
   });
 }
 
-/** Widens the options to the whole cluster if all of its nodes had to be stopped for a start of any. */
+/**
+ * Nodes of the first release can't work with newer ones. If any of them runs, this stops all nodes, and returns options
+ * for the whole cluster; otherwise it returns the same `options` object.
+ */
 async function withFirstRelease(
   context: ClusterContext,
   { record, runtime }: OpenCluster,
@@ -74,7 +79,7 @@ async function withFirstRelease(
   return stopped ? { ...options, part: undefined } : options;
 }
 
-/** A node that starts without the others' network would wait for them in vain. */
+/** Ends the partitions of the selected nodes, since a partitioned node would never get ready after its restart. */
 async function healNodes(
   { record: { plan }, runtime }: OpenCluster,
   statuses: readonly UnitStatus[],
@@ -87,7 +92,7 @@ async function healNodes(
   );
 }
 
-/** The record only keeps what is done to the whole cluster. */
+/** The record's phase only changes when the command applies to the whole cluster. */
 function inPhase(record: PlannedRecord, phase: PlannedRecord['phase'], { part }: LifecycleOptions): PlannedRecord {
   return part === undefined ? { ...record, phase } : record;
 }
@@ -158,7 +163,7 @@ function inspectToStart({ record: { plan }, runtime }: OpenCluster, { part }: Li
   return runtime.inspect(plan, { servicesOn });
 }
 
-/** @param known the units' present state; asking for it takes seconds if a node hangs */
+/** @param known the units' current state, if the caller has it; fetching it takes seconds if a node hangs */
 async function startParts(
   context: ClusterContext,
   { record, runtime }: OpenCluster,

@@ -2,7 +2,7 @@ import { messageOf } from '../support/errors.ts';
 import type { ClusterContext } from './context.ts';
 import { isPlanned } from './record.ts';
 
-/** A line of `list`. `state` is what the runtime reports; only `status` asks the services too. */
+/** A line of `list`. Its `state` comes from the runtime alone; only `status` probes the services too. */
 export interface ListedCluster {
   name: string;
   state: 'running' | 'degraded' | 'stopped' | 'absent' | 'unknown';

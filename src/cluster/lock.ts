@@ -5,12 +5,15 @@ import { withLock } from '../support/lock.ts';
 import { stateError } from './record.ts';
 
 export interface LockOptions {
-  /** What the holder is doing, for the message to others: `devcluster up`. */
+  /** The command that holds the lock, such as `devcluster up`. Other commands show it in their error. */
   doing: string;
-  /** Wait until it is free instead of failing at once. */
+  /** Whether to wait for the lock instead of failing at once. */
   wait: boolean;
   signal?: AbortSignal | undefined;
-  /** The work frees space or stops writers, so it runs without the lock if the disk is too full for one and nobody holds any. */
+  /**
+   * Marks work that frees space or stops writers. If the disk is too full for a lock file, and nobody holds any lock,
+   * such work runs without the lock.
+   */
   freesSpace?: boolean;
 }
 

@@ -1,3 +1,4 @@
+// `devcluster dns`: queries the cluster's Mesos-DNS, and explains why a name wasn't resolved.
 import type { RecordType } from 'dns-packet';
 import { notInCluster } from '../clients/http.ts';
 import { servicesOf } from '../plan/services.ts';
@@ -14,12 +15,13 @@ interface Cluster {
   site: Site;
 }
 
-/** Long enough for Mesos-DNS to get past two silent nameservers. */
+/** This is long enough for Mesos-DNS to get past two unresponsive nameservers. */
 const forwardedTimeoutMs = 4800;
 
 /**
- * Asks the first Mesos-DNS that answers.
- * @throws DevclusterError `timeout` / DNS_NO_ANSWER, which says whether Mesos-DNS or a nameserver behind it is silent
+ * Looks a name up at the first Mesos-DNS that responds. For a forwarded name, queries for one of the cluster's own
+ * names before and after show whether Mesos-DNS itself works.
+ * @throws DevclusterError DNS_NO_ANSWER, which says whether Mesos-DNS or a nameserver behind it is unresponsive
  */
 export async function lookUp(cluster: Cluster, name: string, type: RecordType): Promise<DnsReply> {
   const { plan } = cluster;
@@ -95,7 +97,7 @@ function describeUpstream({ plan, site }: Cluster, name: string): { upstream: st
     : { upstream, hint: "Check this machine's network, and the resolvers in devcluster.yml." };
 }
 
-/** From the `config.json` of Mesos-DNS, whose keys may have any case. */
+/** Reads the settings from the planned `config.json` of Mesos-DNS, whose keys may have any case. */
 function forwardingOf(plan: ClusterPlan) {
   const service = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
   const entries = Object.entries(JSON.parse(service?.files[0]?.content ?? '{}') as object);

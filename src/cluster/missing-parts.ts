@@ -25,7 +25,7 @@ export async function reportMissing(
   return parts.length + dataOf.length > 0;
 }
 
-/** Reports new addresses of the nodes, if they have changed. */
+/** Warns if the nodes had to move to another subnet. */
 export function reportMove(progress: Progress, before: Site, after: Site): void {
   if (before.subnet !== undefined && before.subnet !== after.subnet)
     progress.warn(`another network has ${before.subnet} now: the nodes get addresses in ${after.subnet}`);

@@ -1,7 +1,7 @@
 import type { UnitDefect, UnitFailure } from '../runtime/types.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 
-/** Why a node has ended without being stopped; the last time, if it runs again. */
+/** Why a node has ended without being stopped. If the node runs again, this describes its last failure. */
 export interface NodeFailure {
   cause: UnitFailure['cause'];
   /** Whether it has been restarted automatically, is about to be, or stays down. */
@@ -63,7 +63,7 @@ function hintFor(node: string, { cause, restart, error = '' }: UnitFailure): str
     .join(' ');
 }
 
-/** What a running node has lost, as a part of a sentence. */
+/** Describes each defect of a running node, as a part of a sentence. */
 export const defects: Readonly<Record<UnitDefect, string>> = {
   'no-control-socket': 'its control socket is gone',
   'no-installation': 'the devcluster or Node.js that it was started with was moved or removed',

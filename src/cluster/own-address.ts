@@ -1,7 +1,10 @@
 import { BlockList } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
-/** What is used of the system's answer. With its own type, the library's declarations would need those of Node.js. */
+/**
+ * The used part of `os.networkInterfaces()`. Node.js' own type would make the library's declarations depend on Node.js'
+ * types.
+ */
 type Interfaces = Readonly<
   Record<string, readonly { family: string; address: string; cidr: string | null }[] | undefined>
 >;

@@ -3,22 +3,22 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import { bootId, identify, isAlive, type ProcessIdentity } from '../support/process.ts';
 
-/** The process that a throw-away cluster was made for; in the cluster's record before anything is started. */
+/** The process that a temporary cluster was created for. It is stored in the record before anything is started. */
 export interface ClusterOwner extends ProcessIdentity {
   /** Distinguishes owners in one process: the end of a worker thread must not remove the clusters of others. */
   id: string;
   /**
-   * When it became an owner, as an ISO 8601 time. Without it, 57d14b0 removes the owner's clusters when it shares their
-   * folder.
+   * When the process became an owner, as an ISO 8601 time. Without this field, release 57d14b0 removes the owner's
+   * clusters if it uses the same state folder.
    * @deprecated Only 57d14b0 reads it.
    */
   // biome-ignore lint/suspicious/noExplicitAny: programs for b77af15 leave it out, and others read it as a string
   since?: any;
-  /** The boot that its start time counts from, where the system counts it so. */
+  /** The id of the boot from which the process's start time counts, on systems that count it that way. */
   boot?: string;
 }
 
-/** An owner that is this process. */
+/** Creates an owner that stands for this process. */
 export function ownThisProcess(): ClusterOwner {
   const identity = identify(process.pid) ?? { pid: process.pid, startTime: '' };
   const boot = bootId();
@@ -32,7 +32,7 @@ export function isOwnerAlive(owner: ClusterOwner): boolean {
 }
 
 /**
- * A throw-away cluster is removed with its owner, so it never takes over an existing one of somebody else.
+ * A temporary cluster is removed when its owner ends, so it must never take over somebody else's existing cluster.
  * @throws DevclusterError conflict
  */
 export function refuseOtherOwner(

@@ -12,8 +12,8 @@ export interface PrunedClusters {
 }
 
 /**
- * Removes throw-away clusters that `isLost` calls abandoned; by default those whose owner's process has ended. If
- * another command is changing a cluster, waits for it.
+ * Removes the temporary clusters whose owner has abandoned them; by default, those whose owner's process has ended. If
+ * another command is changing such a cluster, this waits for that command.
  */
 export async function pruneOwned(
   context: ClusterContext,

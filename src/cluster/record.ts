@@ -18,42 +18,47 @@ import { fromStoredNames, toStoredNames } from './stored-names.ts';
 
 /**
  * The stored record of a cluster, `<state>/<name>/cluster.json`. It is written before anything is started, so that the
- * cluster can be removed whatever happens. `migrations/cluster-record.ts` brings those of earlier releases to this form.
+ * cluster can be removed whatever happens. `migrations/cluster-record.ts` brings the records of earlier releases to
+ * this form, and `stored-names.ts` lists the fields whose stored keys differ from their names here.
  */
 export interface ClusterRecord extends Stamped {
-  /** To be raised only if older programs, which refuse higher ones, would damage the cluster's data. */
+  /** Older releases reject a higher number, so raise it only if they would damage the cluster's data. */
   format: 1;
   name: string;
   /** Distinguishes clusters of the same name. */
   id: string;
   createdAt: string;
-  /** `creating`: was never ready; `stopped`: as a whole, on request; `kept`: removed except for its data. */
+  /**
+   * - `creating`: the cluster has never been ready.
+   * - `stopped`: the whole cluster was stopped on request.
+   * - `kept`: the cluster was removed, except for its data.
+   */
   phase: 'creating' | 'up' | 'stopped' | 'kept';
   runtime: RuntimeKind;
   engine: Engine;
   config: ClusterConfig;
-  /** The folder of the configuration file that it was made from; it has the lock file with the image digests. */
+  /** The folder of the cluster's configuration file, which also holds the lock file with the image digests. */
   configFolder?: string | undefined;
-  /** That file itself, whose patches also apply to deployments from other folders. */
+  /** The configuration file. Its patches also apply to deployments from other folders. */
   configFile?: string | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
-  /** Undefined while its places are being reserved. */
+  /** The reserved addresses, ports and folders; undefined until the first `up` has reserved them. */
   site?: Site;
-  /** Places of nodes that left the cluster. With other ports, an agent couldn't open its data again. */
+  /** The allocations of nodes that left the cluster. An agent that returns needs its old ports to open its data. */
   leftPlaces?: readonly NodeSite[] | undefined;
   plan?: ClusterPlan;
-  /** Units that still run by an earlier plan, because an `up` was interrupted. */
+  /** The ids of units that still run with an earlier plan, for example because an `up` was interrupted. */
   outdatedUnits?: readonly string[];
-  /** While it is `creating`: its data is from before, and stays if that fails. */
+  /** Is set in the phase `creating` if the cluster has data from before, which a failed `up` must not remove. */
   hasData?: boolean;
-  /** The owner of a throw-away cluster, which is removed when its owner ends. */
+  /** The owner of a temporary cluster, which is removed when its owner ends. */
   owner?: ClusterOwner;
   /** How long the last `up` or `start` took. */
   readyInSeconds?: number;
 }
 
-/** A record whose cluster has places and a plan. */
+/** The record of a cluster that has an allocation and a plan. */
 export type PlannedRecord = ClusterRecord & { site: Site; plan: ClusterPlan };
 
 export function isPlanned(record: ClusterRecord | undefined): record is PlannedRecord {
@@ -172,8 +177,8 @@ export function stateError(error: unknown, path: string): unknown {
 }
 
 /**
- * Refuses to work as root in another user's folder: new files would belong to root, and lock that user out of their own
- * cluster. That happens easily, since some `sudo` keep HOME.
+ * Rejects working as root in another user's state folder. New files would belong to root, and lock that user out of
+ * their own cluster. This happens easily, since some configurations of `sudo` keep HOME.
  * @throws DevclusterError conflict
  */
 export async function refuseOthersFolder({ root }: StatePaths): Promise<void> {

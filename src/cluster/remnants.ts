@@ -13,19 +13,19 @@ export interface Remnant {
   name: string;
   /** The reason, as a part of a sentence. */
   why: string;
-  /** What its removal means for the data of apps: there is none, it stays, or it is deleted with these volumes. */
+  /** What a removal means for the apps' data: there is none, it is kept, or these kinds of volumes are deleted. */
   data: 'none' | 'kept' | 'persistent volumes' | 'Docker volumes';
 }
 
 type Reason = Pick<Remnant, 'why'> & { keepData?: boolean };
 
 /**
- * What crashed commands and tests left behind: clusters that were never ready, whose record is missing or damaged, or
- * whose test has ended. Clusters that a command is changing right now don't count. Those with records elsewhere, such
- * as other users', are never looked at.
+ * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
+ * or damaged, or whose test has ended. It skips clusters that a command is changing right now, and never looks at
+ * clusters of other state folders, such as other users'.
  */
 export async function findRemnants(context: ClusterContext): Promise<Remnant[]> {
-  // Read before the records: a new cluster gets its record before any parts.
+  // The runtimes are listed first. A new cluster gets its record before any parts, so it can't look orphaned.
   const found = await foundClusters(context);
   const listed = await context.records.names();
   const remnants = await Promise.all(
@@ -41,7 +41,7 @@ export async function findRemnants(context: ClusterContext): Promise<Remnant[]> 
   return remnants.flat();
 }
 
-/** A line that says why a remnant would be removed, and what that does to data. */
+/** Formats a line that says why the cluster would be removed, and what happens to its data. */
 export function describeRemnant({ name, why, data }: Remnant): string {
   const effects = {
     none: '',
@@ -52,7 +52,7 @@ export function describeRemnant({ name, why, data }: Remnant): string {
   return `${name}: ${why}${effects[data]}`;
 }
 
-/** @returns false if it is left alone, since another command has changed it while the user was asked */
+/** @returns false if the cluster is left alone, because another command changed it while the user was prompted */
 export async function removeRemnant(context: ClusterContext, { name, data }: Remnant): Promise<boolean> {
   const keepData = data === 'kept';
   let isRemnant = false;
@@ -66,8 +66,8 @@ export async function removeRemnant(context: ClusterContext, { name, data }: Rem
 }
 
 /**
- * What the runtimes have of clusters, with or without a record. In Docker, only clusters whose record would belong to
- * this user count, so other people's containers and those of `generate compose` are never touched.
+ * Lists the clusters of which a runtime has any parts, with or without a record. In Docker, only clusters of this
+ * user's state folder count, so other people's containers and those of `generate compose` are never touched.
  */
 async function foundClusters(context: ClusterContext): Promise<FoundCluster[]> {
   const docker = await context.survey({ runtime: 'auto' });
@@ -83,7 +83,7 @@ async function reasonOf(context: ClusterContext, name: string): Promise<Reason |
     if (!record) return { why: `it has a folder, but no record${restoredBy(name)}` };
     if (record.owner && !isOwnerAlive(record.owner)) return { why: 'the test that created it has ended' };
     if (record.phase !== 'creating') return undefined;
-    // Its nodes may have started all the same, and been used since.
+    // The `up` didn't finish, but the nodes may have started anyway, and been used since.
     const keepData = record.hasData === true || (await hasPersistentVolumes(context, name));
     return { why: `its \`up\` did not finish${restoredBy(name)}`, keepData };
   } catch (error) {
@@ -105,7 +105,7 @@ async function volumesOf(
   return (await hasPersistentVolumes(context, name)) ? 'persistent volumes' : 'none';
 }
 
-/** Only finds those of nodes that are local processes. */
+/** This only finds the volumes of nodes that are local processes. */
 async function hasPersistentVolumes({ records }: ClusterContext, name: string): Promise<boolean> {
   const list = (folder: string) => readdir(folder).catch(() => []);
   const { nodesDir } = records.paths.cluster(name);

@@ -13,13 +13,13 @@ import { doWork, resumeNodes, type Work } from './work.ts';
 export interface Renewal {
   unit: UnitPlan;
   title: string;
-  /** Whether its host can't be sent requests. */
+  /** Whether the unit's node host has lost its control socket, and so can't receive requests. */
   isUnreachable?: boolean;
 }
 
 /**
- * The running units to restart, one after the other: those with an earlier configuration, those of an older
- * devcluster, and those that have lost something. Units of a newer one are left alone.
+ * Finds the running units that need a restart: those with an outdated configuration, an older devcluster, or a defect.
+ * Units of a newer devcluster are left alone, and returned as `newer`.
  * @param changed ids of the units whose configuration has changed
  */
 export function findRenewals(
@@ -52,10 +52,10 @@ export function findRenewals(
 }
 
 /**
- * Restarts units one after the other, to keep a quorum for most of the time. Each waits until it is ready, for which it
- * may need what is cut off, paused, down or stopped, so that comes back with the first.
- * @returns the work that is left: services that were stopped are asked again, since their nodes may only start them when
- *   they have been renewed
+ * Restarts units one after the other, which keeps a quorum for most of the time. A restarted unit may need the other
+ * nodes to get ready, so everything that is partitioned, paused or down is brought back along with the first unit.
+ * @returns the remaining actions: stopped services are started once more, since their nodes may only be able to start
+ * them after the restart
  */
 export async function renewNodes(
   renewals: readonly Renewal[],
@@ -65,7 +65,8 @@ export async function renewNodes(
 ): Promise<readonly Work[]> {
   if (renewals.length === 0) return work;
   const { runtime, plan, signal, progress } = options;
-  // A host that can't be told of a partition's end learns of it at its start, so these all restart with the first.
+  // A host without a control socket only learns at its start that a partition has ended. So all such hosts restart
+  // along with the first unit.
   const unreachable = work.some(({ kind }) => kind === 'heal')
     ? renewals.filter(({ isUnreachable }) => isUnreachable)
     : [];

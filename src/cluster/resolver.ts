@@ -1,3 +1,5 @@
+// `devcluster resolver`: configures the host machine's DNS resolver to send the cluster's domain to Mesos-DNS. The
+// changes are shell scripts that run as root, and `resolver.json` in the cluster's folder remembers what to undo.
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -16,13 +18,13 @@ export type ResolverKind = (typeof resolverKinds)[number];
 export interface ResolverSetup {
   kind: ResolverKind;
   cluster: string;
-  /** `mesos`. */
+  /** The cluster's DNS domain, such as `mesos`. */
   domain: string;
   /** `host:port` of each Mesos-DNS. */
   servers: readonly string[];
 }
 
-/** What is needed to undo it. */
+/** What is stored about an installation, so that it can be undone. */
 type Installed = Omit<ResolverSetup, 'servers'>;
 
 /** The file that configures a resolver; systemd-resolved has a command instead. */
@@ -60,10 +62,11 @@ export function installScript(setup: ResolverSetup): string {
   });
   if (file === undefined) {
     const link = linkOf(cluster);
-    // Versions before 251 take 127.0.0.1 and the links' own addresses for this machine's, and no others of 127/8.
+    // Before version 251, systemd-resolved only treats 127.0.0.1 and the links' own addresses as local, not all of
+    // 127/8.
     const own = [...new Set(ends.map(({ host }) => host).filter((host) => host !== '127.0.0.1'))];
     return lines(
-      // A link of its own: servers in resolved.conf are asked for all names, and Mesos-DNS would send those back.
+      // The cluster needs its own link. Servers in resolved.conf get all queries, and Mesos-DNS would send those back.
       `ip link add ${link} type dummy`,
       // The link needs an address in any case; this one is reserved for documentation (RFC 5737).
       ...(own.length > 0 ? own : ['192.0.2.53']).map((host) => `ip address add ${host}/32 scope global dev ${link}`),
@@ -90,7 +93,7 @@ export function installScript(setup: ResolverSetup): string {
   );
 }
 
-/** The script that root runs to undo that. */
+/** The script that root runs to undo `installScript`. */
 export function removeScript(installed: Installed): string {
   const file = fileOf(installed);
   return file === undefined
@@ -102,7 +105,10 @@ function lines(...all: (string | undefined)[]): string {
   return `${all.filter((line) => line !== undefined).join('\n')}\n`;
 }
 
-/** @throws DevclusterError missing where none of them is in use */
+/**
+ * Detects which resolver this machine uses.
+ * @throws DevclusterError missing if it uses none of the supported ones
+ */
 export function findResolver(): ResolverKind {
   if (process.platform === 'darwin') return 'macos';
   const signs: Partial<Record<ResolverKind, string[]>> = {
@@ -157,7 +163,7 @@ export async function installResolver(context: ClusterContext, setup: ResolverSe
       hint: 'Remove it, or give the cluster a domain of its own: network.domain in devcluster.yml.',
     });
   await uninstallResolver(context, setup.cluster);
-  // Written first, so that `down` undoes an incomplete installation too.
+  // The file is written first, so that `down` undoes an incomplete installation too.
   await writeFile(noteIn(context.records, setup.cluster), JSON.stringify(installed), { mode: 0o600 });
   if (await runAsRoot(installScript(setup))) return;
   await uninstallResolver(context, setup.cluster);

@@ -5,9 +5,9 @@ import { createLimiter } from '../support/limiter.ts';
 import { settleAll } from '../support/settle.ts';
 
 /**
- * The order in which to start units, those first that others wait for: the real ZooKeepers, which start while other
- * containers are created, then masters, and so on. Hosts of embedded servers come early too, since others wait for
- * their servers, unless they only have devcluster's own additions.
+ * Sorts units so that those which others wait for come first: upstream ZooKeepers, which then boot while the other
+ * containers are created, then masters, and so on. Node hosts with embedded servers rank first too, unless they only
+ * run devcluster's own additions, such as the console.
  */
 export function startOrder(units: readonly UnitPlan[]): UnitPlan[] {
   const rank = ({ services }: UnitPlan) =>
@@ -17,10 +17,7 @@ export function startOrder(units: readonly UnitPlan[]): UnitPlan[] {
   return [...units].sort((a, b) => rank(a) - rank(b));
 }
 
-/**
- * Starts units, as many in parallel as suits the runtime, those first that others wait for. After a failure no more are
- * started.
- */
+/** Starts units in dependency order, as many in parallel as the runtime allows. After a failure no more are started. */
 export async function startUnits(
   runtime: Runtime,
   plan: ClusterPlan,

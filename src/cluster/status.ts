@@ -1,3 +1,5 @@
+// Builds the document that `status` prints: the state of each node according to the runtime, the readiness of each
+// service according to its own protocol, and the leaders' counts of agents, tasks and apps.
 import type { MarathonClient } from '../clients/marathon.ts';
 import type { MesosClient } from '../clients/mesos.ts';
 import { publishedAddress } from '../components/context.ts';
@@ -43,9 +45,9 @@ export interface NodeReport {
   name: string;
   address: string;
   state: NodeState;
-  /** What slows it down, is wrong with its data, or that it runs another version of devcluster. */
+  /** Says that the node is overloaded, has a problem with its data, or runs another version of devcluster. */
   warning?: string;
-  /** Why it has failed; or why it last did, if it was restarted automatically. */
+  /** Why the node has failed; if it was restarted automatically, why it failed last. */
   failure?: NodeFailure;
   services: ServiceReport[];
 }
@@ -59,14 +61,14 @@ export type Endpoints = { readonly [Name in EndpointName]?: string };
 export interface StatusDocument {
   name: string;
   state: ClusterState;
-  /** Of an absent cluster: `down --keep-data` has kept its data. */
+  /** Is set for an absent cluster whose data `down --keep-data` has kept. */
   dataKept?: true | undefined;
   runtime?: RuntimeKind | undefined;
   engine?: Engine | 'mixed' | undefined;
   readyInSeconds?: number | undefined;
   /** Sentences about who can use the cluster, if not simply its owner. */
   accessNotes?: string[] | undefined;
-  /** Reachable from the laptop; `mesos` and `marathon` are the leaders'. */
+  /** The addresses on the host machine; `mesos` and `marathon` are those of the leaders. */
   endpoints?: Endpoints | undefined;
   nodes: NodeReport[];
   /** What is down while other parts run, and how to bring it back. */
@@ -76,7 +78,7 @@ export interface StatusDocument {
   /** `leader` is a node's name. Without a leader the numbers are unknown, and null. */
   mesos?: { leader: string | null; agents: number | null; frameworks: number | null; tasksRunning: number | null };
   marathon?: { leader: string | null; apps: number | null; deployments: number | null };
-  /** Why apps don't run; only if requested, and if Marathon answers. */
+  /** Why apps don't run. It is only set if requested, and if Marathon responds. */
   troubles?: readonly AppTrouble[] | undefined;
 }
 
@@ -87,11 +89,11 @@ export interface AppTrouble {
   sentence: string;
 }
 
-/** The sources of a status. */
+/** Where the information for a status comes from. */
 export interface Asked {
-  /** Default: the services themselves. */
+  /** Replaces the probes of the services. */
   probe?: typeof probe | undefined;
-  /** Whether all services answered a moment ago. */
+  /** Whether all services were ready a moment ago, so that a slow response is worth waiting for. */
   ready?: boolean;
   /** Finds out why apps don't run. */
   troubles?:
@@ -105,8 +107,8 @@ export interface Asked {
 }
 
 /**
- * The limits for each answer: the user is waiting for the whole status, but a slow answer on a busy machine is no fault.
- * Of a cluster that was just ready, all services answer.
+ * The timeouts for one response. The usual one is short, because the user is waiting for the whole status. In a cluster
+ * that was just ready, all services will respond, and a slow response only means a busy machine.
  */
 const limitsMs = { any: 800, ready: 10_000 };
 
@@ -119,12 +121,15 @@ export async function clusterStatus(
   const record = await context.records.read(name);
   if (record?.phase === 'kept') return { name, state: 'absent', dataKept: true, nodes: [] };
   if (!record?.plan || !record.site) return { name, state: 'absent', nodes: [] };
-  // Read only once: it may be removed at any moment.
+  // The record isn't read again, since the cluster may be removed at any moment.
   const runtime = await context.runtime(record.runtime);
   return describe({ ...record, plan: record.plan, site: record.site }, runtime, { probe: context.probe, troubles });
 }
 
-/** Asks the runtime and all services of a cluster, in parallel. @internal */
+/**
+ * Builds the status document from the runtime's state and from probes of all services, which run in parallel.
+ * @internal
+ */
 export async function describe(
   record: PlannedRecord,
   runtime: Runtime,
@@ -134,10 +139,10 @@ export async function describe(
   const timeoutMs = ready ? limitsMs.ready : limitsMs.any;
   const ask = (service: ServicePlan, node: NodePlan) => given(service, node, { timeoutMs });
   const ports = runtime.inspectPorts?.(plan);
-  // Awaited only when the services have answered.
+  // This promise is awaited later, so an early rejection must not count as unhandled.
   ports?.catch(() => {});
   const { units, observed } = await observe(plan, runtime, ask);
-  // They explain the state of nodes, so they must not be older than that.
+  // Failures explain the nodes' states, so they are read after those states.
   const failing = runtime.inspectFailures?.(plan).catch(() => []);
 
   const services = listPartitionedLast(observed, units);
@@ -250,7 +255,7 @@ function reportService(
   };
 }
 
-/** The state of a cluster's units by the runtime, and of its services by their own answers. */
+/** Gets the state of the units from the runtime, and probes the services of the running ones. */
 async function observe(
   plan: ClusterPlan,
   runtime: Runtime,
@@ -274,7 +279,7 @@ async function observe(
       ),
     })),
   );
-  // Services that answer are running; for the others, the nodes are asked why they aren't.
+  // Listing a node's stopped services is slow in Docker, so that is only done for nodes with an unready service.
   const isSilent = ({ state, health }: (typeof answers)[number]['services'][number]) =>
     state.state === 'running' && !health.ready;
   const silent = answers.flatMap(({ node, services }) => (services.some(isSilent) ? node : []));
@@ -292,7 +297,7 @@ async function observe(
   return { units, observed };
 }
 
-/** Sentences about who can use a cluster, by choice or because it can't be prevented, if not simply its owner. */
+/** Lists sentences about who can use the cluster. There are none in the usual case, in which only its owner can. */
 export function accessNotesOf({ config, plan }: Pick<PlannedRecord, 'config' | 'plan'>, runtime: Runtime): string[] {
   if (credentialsOf(plan))
     return [adaptCommands('Clients need a user and a password: `devcluster env` prints addresses with both.')];
@@ -314,8 +319,8 @@ function serviceState(
 }
 
 /**
- * The names of nodes that are down or cut off, and of agents that are stopped on others (`node-2/mesos-agent`): Mesos
- * notices that only after a while.
+ * Finds the nodes that are down or partitioned, and the stopped agents of other nodes (`node-2/mesos-agent`). The
+ * runtime knows of these before Mesos does.
  */
 function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitStatus[]): LostNodes {
   const lostOf = (node: NodePlan) => {
@@ -329,7 +334,10 @@ function lostNodes({ nodes }: Pick<ClusterPlan, 'nodes'>, units: readonly UnitSt
   return Object.assign(new Set(nodes.flatMap(lostOf)), { partitioned });
 }
 
-/** Asks a cluster's runtime for its {@link lostNodes}; none if it can't be asked. */
+/**
+ * Returns a function that queries the runtime for lost nodes, and finds none if the query fails. With `thorough`,
+ * stopped agents are looked for too.
+ */
 export function askLostNodes({ plan, runtime }: { plan: ClusterPlan; runtime: Runtime }) {
   return (thorough: boolean): Promise<LostNodes> =>
     runtime.inspect(plan, { servicesOn: thorough ? plan.nodes : [] }).then(
@@ -403,7 +411,10 @@ function clusterState(nodes: readonly NodeReport[], ports: PortsStatus | undefin
   return well && (ports === undefined || ports.state === 'running') ? 'running' : 'degraded';
 }
 
-/** The addresses of a cluster of which only the leaders are known. @internal */
+/**
+ * Picks each component's address: the leader's if it is known, and otherwise the first node's.
+ * @internal
+ */
 export function endpointsByLeaders(plan: ClusterPlan, leaders: Leaders): Endpoints {
   const addresses = components.flatMap((component) => {
     const nodes = plan.nodes.filter((node) => hasService(node, component));

@@ -13,8 +13,8 @@ export async function stopNodes(runtime: Runtime, plan: ClusterPlan, nodes: read
 }
 
 /**
- * Before all ZooKeepers stop, those who lead through them resign. Otherwise their sessions would have to expire after
- * the next start before anybody else could be elected.
+ * Stops the masters and Marathons while ZooKeeper still runs, so that they resign. Otherwise, after the next start,
+ * their old sessions would have to expire before a new leader could be elected.
  */
 async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readonly NodePlan[]): Promise<void> {
   const units = await runtime.inspect(plan, { servicesOn: [] });
@@ -30,8 +30,8 @@ async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readon
 }
 
 /**
- * Stops all nodes if any runs the program of the first release, whose nodes can't work together with others. They all
- * have to be started after that.
+ * Stops all nodes if any of them runs the first release, whose nodes can't work together with later ones. The caller
+ * must then start all nodes.
  * @returns whether they were stopped
  */
 export async function stopFirstRelease(

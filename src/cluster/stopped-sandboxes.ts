@@ -20,7 +20,7 @@ export interface NodeSandboxes {
   node: string;
   count: number;
   bytes: number;
-  /** Removes these, but none that has ended since. */
+  /** Removes the counted sandboxes, but not those of tasks that have ended since. */
   remove(): Promise<Omit<EndedSandboxes, 'until'>>;
 }
 
@@ -32,7 +32,7 @@ export async function isStoppedHere(context: ClusterContext, name: string): Prom
   return !units.some(({ state }) => state === 'running' || state === 'paused');
 }
 
-/** The sandboxes on a node of such a cluster, read from the disk. */
+/** Finds the sandboxes of ended tasks on the disk, for a node of a stopped cluster of local processes. */
 export async function stoppedSandboxes(context: ClusterContext, name: string, node: NodePlan): Promise<NodeSandboxes> {
   const { signal, records } = context;
   const workDir = join(node.site.dataDir, 'mesos-agent');

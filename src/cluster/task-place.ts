@@ -2,14 +2,18 @@ import { nodeOfTask, tasksAt } from '../plan/task-address.ts';
 import type { ClusterPlan } from '../plan/types.ts';
 import { ownAddressTowards } from './own-address.ts';
 
-/** Where a task runs, for programs on the laptop. */
+/** Where a task runs, as seen from the host machine. */
 export interface TaskPlace {
   /**
-   * Where they reach the task's ports. It is the node's own address if the laptop is connected to the cluster's network,
-   * so that it also tells the nodes apart. Elsewhere it is where Docker publishes the ports, mostly the same for all.
+   * The address at which the host machine reaches the task's ports. If the machine is connected to the cluster's
+   * network, this is the node's own address. Otherwise it is the address at which Docker publishes the ports, which is
+   * usually the same for all nodes.
    */
   host: string;
-  /** The node's name; undefined for hosts outside the cluster, and without ports where all nodes share an address. */
+  /**
+   * The node's name. It is undefined for a host outside the cluster, and for a task without ports if all nodes share
+   * one address.
+   */
   node?: string;
 }
 

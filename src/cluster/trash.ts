@@ -1,3 +1,4 @@
+// The client for the agents' trash, in which each embedded agent keeps the persistent volumes of removed apps.
 import { join } from 'node:path';
 import { servicesOf } from '../plan/services.ts';
 import type { ClusterPlan, NodePlan } from '../plan/types.ts';
@@ -8,7 +9,7 @@ import { DevclusterError, messageOf } from '../support/errors.ts';
 import { httpCall, httpJson, httpStream } from '../support/http-client.ts';
 import { retry } from '../support/retry.ts';
 
-/** The trash of a node. Only a local node's entries are known while it is unreachable. */
+/** The trash of a node. If its agent is unreachable, the entries are only known for a node that is a local process. */
 export interface NodeTrash extends TrashContent {
   node: string;
   /** `upstream` and `older` agents have no trash. */
@@ -18,14 +19,14 @@ export interface NodeTrash extends TrashContent {
   workDir: string | undefined;
 }
 
-/** An agent that answers at all does so within this time; one that is paused never does. */
+/** A working agent responds to `/health` within this time; a paused one never does. */
 const answerMs = 3000;
 /** Measuring and deleting may mean millions of files. */
 const workMs = 600_000;
 /** A copy fails if no data moves for this long. */
 const stallMs = 60_000;
 
-/** Asks all agents. */
+/** Fetches the trash of every agent. */
 export async function readTrashes(plan: ClusterPlan, signal: AbortSignal): Promise<NodeTrash[]> {
   const found = await Promise.all(plan.nodes.map((node) => readTrash(plan, node, signal)));
   signal.throwIfAborted();
@@ -80,7 +81,7 @@ export function removeMark(trash: NodeTrash, id: string, signal: AbortSignal): P
   return change(trash, { method: 'DELETE', path: `/${id}/mark` }, signal);
 }
 
-/** Waits for a task that still uses the volume. */
+/** Swaps an entry's data with that of a volume, and retries while a task still uses the volume. */
 export function swapEntry(trash: NodeTrash, id: string, swap: Swap, timeoutMs: number, signal: AbortSignal) {
   const retryable = (error: unknown) => error instanceof DevclusterError && error.kind === 'conflict';
   return retry(() => change(trash, { method: 'POST', path: `/${id}/swap`, json: swap }, signal), {

@@ -6,8 +6,8 @@ import { down } from './down.ts';
 import type { ClusterRecord } from './record.ts';
 
 /**
- * What there was of a cluster before an `up`, and so what stays if that fails or is interrupted: nothing, its data, or
- * the cluster as it is.
+ * What existed of a cluster before an `up`, and therefore stays if that `up` fails or is interrupted: nothing, only its
+ * data, or the whole cluster.
  */
 export type Existing = 'nothing' | 'data' | 'cluster';
 

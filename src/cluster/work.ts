@@ -4,14 +4,17 @@ import type { Runtime, UnitStatus } from '../runtime/types.ts';
 import { settleAll } from '../support/settle.ts';
 import { startUnits } from './start-units.ts';
 
-/** One step towards running a cluster by its plan. */
+/** One action that brings a cluster closer to running as planned. `heal` ends a partition. */
 export type Work =
   | { kind: 'start'; unit: UnitPlan }
   | { kind: 'resume'; node: NodePlan }
   | { kind: 'heal'; node: NodePlan }
   | { kind: 'start-services'; node: NodePlan; components: readonly Component[] };
 
-/** @param statuses what the runtime reports for each unit; a missing one isn't running */
+/**
+ * Lists what must be started, resumed or reconnected on these nodes.
+ * @param statuses what the runtime reports for each unit; a unit without a status isn't running
+ */
 export function findWork(nodes: readonly NodePlan[], statuses: readonly UnitStatus[]): Work[] {
   const byId = new Map(statuses.map((status) => [status.id, status]));
   const work: Work[] = [];
@@ -32,8 +35,9 @@ export function findWork(nodes: readonly NodePlan[], statuses: readonly UnitStat
 }
 
 /**
- * Resumes and reconnects nodes.
- * @returns the rest of the work, with the stopped services of the resumed nodes, which a paused node can't report
+ * Resumes paused nodes, and reconnects partitioned ones.
+ * @returns the remaining actions. They include the stopped services of the resumed nodes, which these couldn't report
+ * while they were paused.
  */
 export async function resumeNodes(runtime: Runtime, plan: ClusterPlan, work: readonly Work[]): Promise<Work[]> {
   await settleAll(
@@ -50,7 +54,7 @@ export async function resumeNodes(runtime: Runtime, plan: ClusterPlan, work: rea
   ];
 }
 
-/** Paused and disconnected nodes resume first: the others may need them. */
+/** Carries out the actions. Paused and partitioned nodes come back first, since the others may need them. */
 export async function doWork(
   runtime: Runtime,
   plan: ClusterPlan,

@@ -1,8 +1,9 @@
 import type { AppInfo } from '../protocols/marathon/types.ts';
 
 /**
- * The defaults that an installed entry of the catalog keeps. Up to release 7d0d0a0, `minio` had MinIO's own image. The
- * fork lacks its tags, and only the user can decide to let another program open the data.
+ * Returns the earlier defaults that an installed catalog entry keeps. Up to release 7d0d0a0, `minio` used MinIO's own
+ * image; now it uses a fork. The fork lacks the old tags, and only the user can decide to let another program open the
+ * data.
  * @param set the options that the user has set, now or earlier
  */
 export function keptDefaults(

@@ -13,17 +13,17 @@ export interface StoredRecord {
 }
 
 /**
- * Brings a record to today's form, one step after the other; a step leaves a record alone that doesn't need it. All
- * releases so far call theirs `format: 1`, so steps go by the content.
+ * Brings a record to today's form. All releases so far write `format: 1`, so each step looks at the content, and leaves
+ * a record alone that doesn't need the step.
  *
- * A record may still have no ports for components that are newer than it: the next `up` reserves them
- * (`runtime/places/new-ports.ts`).
+ * The result may still lack ports for components that are newer than the cluster. The next `up` reserves them, in
+ * `findNewPorts`.
  */
 export function migrateClusterRecord<R extends StoredRecord>(stored: R): R {
   return [addSettings, addBudgets, addComponents].reduce((record, step) => step(record), stored);
 }
 
-/** Settings that 57d14b0 didn't have, with the values by which its clusters ran. */
+/** Adds the settings that release 57d14b0 didn't have, with values that match how its clusters ran. */
 function addSettings<R extends StoredRecord>(record: R): R {
   const network = { share: false, credentials: false, pages: [], ...record.config.network };
   return { ...record, config: { catalog: [], ...record.config, network } };
@@ -34,7 +34,7 @@ function addBudgets<R extends StoredRecord>(record: R): R {
   return { ...record, config: { ...record.config, budgets: { ...defaultBudgets, ...record.config.budgets } } };
 }
 
-/** Components that are newer than the cluster, such as the console for 57d14b0: it gets them at the next `up`. */
+/** Marks components that are newer than the cluster as left out. The next `up` adds them. */
 function addComponents<R extends StoredRecord>(record: R): R {
   const newer = components.filter((component) => !record.config.components[component]);
   if (newer.length === 0) return record;

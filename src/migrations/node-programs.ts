@@ -2,14 +2,14 @@ import { type Build, describeBuild, thisBuild } from '../support/build.ts';
 import { adaptCommands } from '../support/command-lines.ts';
 
 /**
- * A running node whose program isn't that of this build.
+ * Describes the program of a running node that was started by another build of devcluster.
  *
- * - `first`: of release 57d14b0, whose nodes can't work together with later ones
- * - `older`, `newer`: it works together with the nodes of this build
+ * - `first`: release 57d14b0, whose nodes can't work together with later ones
+ * - `older`, `newer`: a build whose nodes work together with those of this build
  */
 export interface OtherProgram {
   age: 'first' | 'older' | 'newer';
-  /** Undefined for nodes of the first two releases, which don't name theirs. */
+  /** Undefined for nodes of the first two releases, which don't report their build. */
   build?: Build | undefined;
 }
 
@@ -20,12 +20,12 @@ export function compareProgram(build: Build | undefined, own = thisBuild()): Oth
   return { age: build.time > own.time ? 'newer' : 'older', build };
 }
 
-/** For a node that can't be asked: only the settings of the first release have no `access`. */
+/** Recognises the first release on a node that can't be queried: only that release's unit files lack `access`. */
 export function programOfUnitFile(settings: object): OtherProgram | undefined {
   return 'access' in settings ? undefined : { age: 'first' };
 }
 
-/** What a status says about such a node. */
+/** Formats the warning that `status` shows for a node of another build. */
 export function describeOther({ age, build }: OtherProgram): string {
   const program = build ? adaptCommands`devcluster ${describeBuild(build)}` : 'an earlier devcluster';
   if (age === 'newer') return `it runs ${program}, which is newer than this one`;

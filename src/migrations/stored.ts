@@ -1,17 +1,16 @@
 import type { Build } from '../support/build.ts';
 
 /**
- * What every stored record may name besides its content: the build that wrote it. Records of the first two releases
- * don't; they are recognised by their content.
+ * A stored record that names the build which wrote it. Records of the first two releases have no such stamp, and are
+ * recognised by their content.
  *
- * Some have no place for it:
+ * Some formats can't hold a stamp, so it is stored elsewhere:
  *
- * - ZooKeeper's log and snapshots: `server.json` beside them names the last build
- * - Marathon's documents in ZooKeeper: the znode `writer` does
- * - secrets, since a file has the value alone, and tasks' records, which a shell writes: the cluster's record does
+ * - for ZooKeeper's log and snapshots, in `server.json` beside them
+ * - for Marathon's documents in ZooKeeper, in the znode `writer`
+ * - for secrets, whose files hold only the value, and for tasks' records, which a shell writes, in the cluster's record
  *
- * The first two releases read records with a stamp. But when they change one, they may leave the stamp of a later build
- * in it.
+ * The first two releases can read stamped records. When they change one, they may leave a later build's stamp in it.
  */
 export interface Stamped {
   writtenBy?: Build | undefined;

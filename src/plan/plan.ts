@@ -86,8 +86,8 @@ function endpointsOf(nodes: readonly NodePlan[]): Endpoints {
 }
 
 /**
- * Embedded servers and real programs that are local processes share one unit, the node's host; a real program in a
- * container is a separate unit.
+ * Embedded servers and upstream programs that run as local processes share one unit, the node host. An upstream program
+ * in a container is a separate unit.
  */
 function unitsOf(
   node: string,

@@ -2,20 +2,21 @@ import { parseRanges } from '../protocols/mesos/ranges.ts';
 import { servicesOf } from './services.ts';
 import type { ClusterPlan, NodePlan, NodeSite, PortRange } from './types.ts';
 
-/** The host at which the laptop reaches task ports of a node in Docker; no two nodes have the same port numbers. */
+/** The address at which Docker publishes a node's task ports. Nodes can share it, since their task ports differ. */
 export function tasksAt({ published }: NodeSite): string {
   const { host } = published['mesos-agent'];
   return host.startsWith('127.') ? '127.0.0.1' : host;
 }
 
-/** The host at which the laptop reaches the ports of tasks, given their host in the cluster. */
+/** Translates a task's host in the cluster to the address at which the host machine reaches the task's ports. */
 export function taskHost({ runtime, nodes }: Pick<ClusterPlan, 'runtime' | 'nodes'>, host: string): string {
   const node = runtime === 'docker' && nodes.find(({ site }) => site.address === host);
   return node ? tasksAt(node.site) : host;
 }
 
 /**
- * The node of a task. Where all nodes share an address, its ports tell, since no two nodes offer the same ones.
+ * Finds the node of a task. If all nodes share an address, the task's first port decides, since no two nodes offer the
+ * same ports.
  * @param host as Marathon names it
  */
 export function nodeOfTask(

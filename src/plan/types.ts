@@ -37,7 +37,8 @@ export interface NodePlan {
 }
 
 /**
- * A list for each component except ZooKeeper, whose clients take `host:port,host:port,…`; reachable from the laptop.
+ * The services' addresses on the host machine. Each component has a list, except ZooKeeper, whose clients take one
+ * string, `host:port,host:port,…`.
  */
 export type Endpoints = { readonly zookeeper: string } & {
   readonly [Name in Exclude<EndpointName, 'zookeeper'>]: readonly string[];

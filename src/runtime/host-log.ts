@@ -4,8 +4,8 @@ const unhandled = /^(\S+) ERROR host: (?:unhandled error|unhandled rejection|the
 const fatal = /^FATAL ERROR: (.*)$/;
 
 /**
- * The error with which a host's log ends. It is the only record of errors that a host can't handle, and of those of
- * earlier versions.
+ * Finds the error at the end of a node host's log. The log is the only trace of errors that a host can't handle, and of
+ * all errors of earlier versions.
  */
 export function errorInLog(lines: readonly string[]): { error: string; time?: string } | undefined {
   const last = lines.findLastIndex((line) => timed.test(line) && !line.includes('restarting the node'));

@@ -5,8 +5,8 @@ import type { Runtime } from './types.ts';
 
 export interface RuntimeOptions {
   /**
-   * XDG_STATE_HOME and HOME determine the folder for files; PATH, JAVA_HOME and ZOOKEEPER_HOME where real programs are
-   * found; DOCKER_HOST and the other variables of the `docker` command the engine.
+   * XDG_STATE_HOME and HOME determine the state folder. PATH, JAVA_HOME and ZOOKEEPER_HOME determine where upstream
+   * programs are found. DOCKER_HOST and the other variables of the `docker` command determine the Docker engine.
    */
   env: Readonly<Record<string, string | undefined>>;
   progress?: Progress;

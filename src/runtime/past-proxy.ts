@@ -1,10 +1,9 @@
 import type { Endpoints } from '../plan/types.ts';
 
 /**
- * Where a proxy is set, the variables that keep requests to the cluster from it: the hosts that are there already, and
- * the cluster's. Both names get all of them, since curl and Python ignore the second if the first exists, and Go the
- * first if the second exists.
- * @param addresses of the nodes
+ * If a proxy is set, this returns `no_proxy` and `NO_PROXY` with the cluster's hosts added, so that requests to the
+ * cluster bypass the proxy. Both variables get the whole list: curl and Python prefer the first, and Go the second.
+ * @param addresses the addresses of the nodes
  */
 export function pastProxy(
   env: Readonly<Record<string, string | undefined>>,
@@ -18,7 +17,7 @@ export function pastProxy(
     .flatMap((url) => (URL.canParse(url) ? new URL(url).hostname : []));
   // Some clients, such as axios, match the names below a domain only if its entry begins with a dot.
   const hosts = new Set([...present, ...addresses, ...published, domain, `.${domain}`]);
-  // For all hosts; curl only knows it alone.
+  // `*` stands for all hosts, but curl only understands it as the sole entry.
   const list = hosts.has('*') ? '*' : [...hosts].filter(Boolean).join(',');
   return { no_proxy: list, NO_PROXY: list };
 }

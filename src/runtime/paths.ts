@@ -53,8 +53,8 @@ export function statePaths(env: Variables = process.env): StatePaths {
 }
 
 /**
- * The lock file with the digests of images: beside the configuration, so that a team shares it; without one, for this
- * user.
+ * Returns the path of the lock file with the image digests. It lies beside the configuration, so that a team shares it;
+ * without a configuration file, it lies in the user's state folder.
  */
 export function pinsFileIn(configFolder: string | undefined, { root }: StatePaths): string {
   return configFolder === undefined ? join(root, 'images.lock') : join(configFolder, 'devcluster.lock');
@@ -89,8 +89,8 @@ function clusterPaths(root: string, cluster: string, env: Variables): ClusterPat
 }
 
 /**
- * In the node's folder if the path is short enough, else in a folder for sockets, named by a hash. A folder in /tmp is
- * the last choice: another user may have created it before, which makes it useless.
+ * The control socket is in the node's folder if that path is short enough. Otherwise it is in a folder for sockets, and
+ * named by a hash. /tmp is the last choice, since another user may have created the folder there first.
  */
 function socketPath(root: string, nodeFolder: string, env: Variables): string {
   const near = join(nodeFolder, 'control.sock');

@@ -7,7 +7,7 @@ import type { Progress } from '../support/progress.ts';
 
 export type UnitState = 'running' | 'paused' | 'stopped' | 'failed';
 
-/** The state of a unit by its runtime, without asking its services. */
+/** The state of a unit according to its runtime, without probing its services. */
 export interface UnitStatus {
   id: string;
   node: string;
@@ -17,13 +17,15 @@ export interface UnitStatus {
   image?: string;
   /** Services of the unit that its host reports as stopped, with the reason; empty for other units. */
   stoppedServices: readonly { component: Component; reason: string }[];
-  /** For how long the machine didn't let its host run in the last minute, if the host can be asked. */
+  /**
+   * For how long the node host couldn't run in the last minute because the machine was busy, if the host reports it.
+   */
   lostMs?: number;
-  /** Only for a node's host that runs the program of another build. */
+  /** Is only set for a node host that runs another build of devcluster. */
   other?: OtherProgram | undefined;
   /** What a running unit has lost; only a restart of the unit repairs that. */
   defect?: UnitDefect | undefined;
-  /** Components cut off from their peers by a partition. */
+  /** Whether a partition cuts the unit's node off from the others. */
   partitioned: boolean;
 }
 
@@ -32,7 +34,7 @@ export type UnitDefect = 'no-control-socket' | 'no-installation';
 /** Why a unit has ended without being stopped. */
 export interface UnitFailure extends Partial<Crash> {
   unit: string;
-  /** `killed`: by `node kill`. `removed`: its container. */
+  /** `killed` means by `node kill`; `removed` means that the unit's container is gone. */
   cause: 'internal-error' | 'killed' | 'out-of-memory' | 'machine-restarted' | 'removed' | 'unknown';
   /** Whether it has been restarted automatically, is about to be, or stays down. */
   restart: 'done' | 'pending' | 'none';
@@ -40,13 +42,15 @@ export interface UnitFailure extends Partial<Crash> {
 }
 
 export interface InspectOptions {
-  /** The nodes whose `stoppedServices` are needed; default: all. A runtime for which asking takes long omits the rest. */
+  /**
+   * The nodes whose `stoppedServices` are needed; default: all. A runtime in which that query is slow skips the others.
+   */
   servicesOn?: readonly Pick<NodePlan, 'name'>[];
 }
 
-/** The state of what opens the cluster's ports on this machine. */
+/** The state of the port forwarder, which opens the cluster's ports on the host machine. */
 export interface PortsStatus {
-  /** Its name in the engine. */
+  /** The name of its container. */
   name: string;
   state: UnitState;
   /** Why ports couldn't be opened, a sentence each. */
@@ -78,7 +82,7 @@ export interface SiteRequest {
   /** The configured address to listen on instead of loopback ones. */
   publish?: string | undefined;
   subnet?: string | undefined;
-  /** Components that run as the real program; a runtime of local processes must find it on this machine. */
+  /** The components that run as upstream programs. The runtime `process` must find these on this machine. */
   programs?: readonly ProgramRequest[] | undefined;
   /** Whether the cluster gets another runtime if this one fails here, so that this one needn't try slower ways. */
   canFallBack?: boolean;
@@ -88,7 +92,7 @@ export interface SiteRequest {
 
 export interface ProgramRequest {
   component: Component;
-  /** Any when undefined. */
+  /** Undefined accepts any version. */
   version?: string | undefined;
 }
 
@@ -124,7 +128,7 @@ export interface LogQuery {
   signal: AbortSignal;
 }
 
-/** What a runtime has of a cluster, even without a record. */
+/** The parts of a cluster that a runtime has found, with or without a record. */
 export interface FoundCluster {
   name: string;
   /** For messages: `3 processes`. */
@@ -150,8 +154,9 @@ export interface TaskPlace {
 }
 
 /**
- * Runs units. Every operation is idempotent, and safe after any failed one. Clusters are identified only by their name,
- * so that `remove` works whatever was left behind.
+ * Runs units, as local processes or as Docker containers. A unit is a process or container with one or more services of
+ * a node. Every operation is idempotent, and safe after any failed one. Clusters are identified only by their name, so
+ * that `remove` works whatever was left behind.
  */
 export interface Runtime {
   readonly kind: RuntimeKind;
@@ -168,12 +173,12 @@ export interface Runtime {
   /** An image with Node.js and the sample apps' files, if nodes are containers. */
   samplesImage?(): Promise<string>;
   /**
-   * Pulls missing images of the plan's real programs; only for runtimes that use images.
+   * Pulls missing images of the plan's upstream programs; only for runtimes that use images.
    * @returns whether anything was pulled
    */
   ensureImages?(request: ImageRequest): Promise<boolean>;
   /**
-   * Opens the published ports, if that takes something besides the units.
+   * Starts the port forwarder, if the cluster needs one to publish its ports.
    * @throws DevclusterError conflict: another program has one of the ports
    */
   openPorts?(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
@@ -182,8 +187,8 @@ export interface Runtime {
   /** Starts the unit unless it is running; resolves when it has started, not when it is ready. */
   start(plan: ClusterPlan, unit: UnitPlan): Promise<void>;
   /**
-   * Stops a node with its tasks; data is kept. With `unit` only that unit: tasks go on where its next start can find
-   * them.
+   * Stops a node with its tasks, and keeps its data. With `unit`, only that unit stops, and tasks keep running if the
+   * unit's next start can find them again.
    */
   stop(plan: ClusterPlan, node: NodePlan, unit?: UnitPlan): Promise<void>;
   /** Sends SIGKILL to everything on the node, tasks included. */
@@ -199,16 +204,18 @@ export interface Runtime {
   inspect(plan: ClusterPlan, options?: InspectOptions): Promise<UnitStatus[]>;
   /** The failures of units that are down, and of those that were restarted since a command started them. */
   inspectFailures?(plan: ClusterPlan): Promise<UnitFailure[]>;
-  /** Sentences about who can use a cluster that isn't shared, if not simply its owner. */
+  /** Lists sentences about who else can use a cluster that isn't shared; none if only its owner can. */
   accessNotes?(plan: ClusterPlan): string[];
   /** Reports events of the plan's units until the signal aborts. */
   watch(plan: ClusterPlan, onEvent: (event: UnitEvent) => void, signal: AbortSignal): void;
   /**
-   * Removes everything of a cluster: units, tasks, ports, reservations; with `keepData` neither the data nor its ports
-   * and addresses.
+   * Removes everything of a cluster: units, tasks, ports and reservations. With `keepData`, the data stays, and the
+   * ports and addresses remain reserved.
    */
   remove(cluster: string, options: { keepData: boolean }): Promise<void>;
-  /** The clusters in this user's state folder of which the runtime has anything, found without their records. */
+  /**
+   * Finds the clusters of this user's state folder that have any parts in this runtime, without using their records.
+   */
   clusters(): Promise<FoundCluster[]>;
   /** Log lines of a node's units, or of one component, oldest first. */
   logs(

@@ -10,7 +10,9 @@ export interface Check {
 
 export type Finding = Omit<Check, 'name'>;
 
-/** Makes a check. One that can't be made becomes a warning; one that doesn't apply, undefined. Never throws. */
+/**
+ * Runs one check, and never throws. A check that throws becomes a warning; one that doesn't apply returns undefined.
+ */
 export async function attempt(
   name: string,
   check: () => Finding | undefined | Promise<Finding | undefined>,

@@ -23,7 +23,7 @@ import { checkNodeImage } from './node-image.ts';
 
 export interface DockerDoctorInput {
   env: Readonly<Record<string, string | undefined>>;
-  /** Whether registries may be asked. */
+  /** Whether registries may be contacted. */
   network: boolean;
   /** The configured images; undefined: the defaults. */
   config: Pick<ClusterConfig, 'components' | 'images'>;
@@ -64,7 +64,10 @@ const kinds: Readonly<Record<keyof EngineInfo, (value: unknown) => boolean>> = (
   };
 })();
 
-/** Picks the valid parts of an answer: any program may be listening there. @throws Error when there are none */
+/**
+ * Picks the valid fields of the response, since any program may be listening at Docker's address.
+ * @throws Error if the response isn't an object
+ */
 function readInfo(answer: unknown): EngineInfo {
   if (!isObject(answer)) throw new Error('its description of itself is invalid');
   const validFields = Object.entries(kinds).filter(([name, isValid]) => isValid(answer[name]));
@@ -72,12 +75,12 @@ function readInfo(answer: unknown): EngineInfo {
 }
 
 const gigabyte = 1e9;
-/** What three nodes with real programs need: ZooKeeper and Marathon are JVMs on each. */
+/** What three nodes with upstream programs need; each runs ZooKeeper and Marathon as JVMs. */
 const realNeeds = { memory: 4 * gigabyte, disk: 5 * gigabyte };
 
 /**
- * Checks this user's Docker engine, for clusters in general and for each set of images. A check that can't be made is
- * reported as such. Never throws; asks registries only if `network` is set.
+ * Checks whether this user's Docker engine suits clusters in general, and each set of images. It never throws: a check
+ * that fails to run is reported as a warning. Registries are only contacted if `network` is set.
  */
 export async function checkDocker(input: DockerDoctorInput): Promise<Check[]> {
   let engine: Engine;
@@ -176,7 +179,7 @@ export function memory({ MemTotal: total, NCPU: cpus }: EngineInfo): Finding | u
 async function disk(engine: Engine, info: EngineInfo): Promise<Finding | undefined> {
   if (info.DockerRootDir === undefined || !(await engine.machine()).isThisMachine) return undefined;
   const volume = await statfs(info.DockerRootDir).catch(() => undefined);
-  // This user has no access to it.
+  // This user has no access to Docker's folder.
   if (!volume) return undefined;
   const free = volume.bavail * volume.bsize;
   const title = `${(free / gigabyte).toFixed(1)} GB free for images and containers (${info.DockerRootDir})`;
@@ -201,7 +204,7 @@ function withoutPassword(url: string): string {
   return url.replace(/\/\/[^@/]*@/, '//…@');
 }
 
-/** The limits of this machine, if the engine is local; a virtual machine has its own. */
+/** Reads the host machine's limits. An engine in a virtual machine has its own, which aren't checked. */
 async function limits(): Promise<Finding | undefined> {
   const [instances, files] = await Promise.all([
     readFile('/proc/sys/fs/inotify/max_user_instances', 'utf8').then(Number, () => undefined),
@@ -253,7 +256,7 @@ export function judgeSet(name: keyof typeof imageSets, set: ImageSet, traits: En
   return { state: 'ok', title: `Image set '${name}' suits this Docker host${chosen}; ${here}` };
 }
 
-/** Checked through the engine, which has its own network settings for registries. */
+/** Registries are queried through the engine, which has its own network settings for them. */
 async function registry(engine: Engine, { config }: DockerDoctorInput, traits: EngineTraits): Promise<Finding> {
   const references = imagesOf(config, 'mesos', suitableSet(traits)).map(({ reference }) => reference);
   const asked = await engine.with((docker) =>

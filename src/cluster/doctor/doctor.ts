@@ -18,14 +18,14 @@ import { describeMissingUdp } from '../udp-check.ts';
 import { attempt, type Check, type Finding } from './check.ts';
 
 export interface DoctorInput {
-  /** The size of the cluster's trash; only asked for if the disk is full. */
+  /** Measures the cluster's trash. It is only called if the disk is full. */
   trashBytes?: () => Promise<number>;
   /** The plan of the user's cluster, if it exists. */
   plan?: ClusterPlan | undefined;
   /** The state folder. */
   root: string;
   env: Readonly<Record<string, string | undefined>>;
-  /** Whether registries may be asked for images; nothing else uses the network. */
+  /** Whether registries may be contacted; no other check uses the network. */
   network?: boolean;
   /** The configured images; default: those of an empty configuration. */
   config?: Pick<ClusterConfig, 'components' | 'images' | 'network'>;
@@ -33,10 +33,10 @@ export interface DoctorInput {
 
 const megabyte = 1024 * 1024;
 
-/** Makes every check; one that can't be made becomes a warning. Never throws. */
+/** Runs all checks of `doctor`, and never throws: a check that fails to run becomes a warning. */
 export async function runChecks(input: DoctorInput): Promise<Check[]> {
   const checks: Record<string, () => Finding | Promise<Finding>> = {
-    // With an unsupported one, the command ends before this.
+    // With an unsupported version of Node.js, the command ends before it gets here.
     node: () => ({ state: 'ok', title: `Node.js ${process.versions.node}` }),
     state: () => checkStateFolder(input.root),
     disk: () => checkDisk(input),
@@ -172,7 +172,9 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<Finding> {
   return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
 }
 
-/** Whether the system allows the mounts by which all programs of a task find names; tried out with any file. */
+/**
+ * Checks, with a trial mount, whether tasks can get the private files through which they resolve the cluster's names.
+ */
 async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
   try {
     (await openFileView([{ source: '/dev/null', target: '/etc/hosts' }], PATH)).close();
@@ -188,7 +190,7 @@ async function checkNames({ PATH = '' }: DoctorInput['env']): Promise<Finding> {
   }
 }
 
-/** Only clusters with the real ZooKeeper need it. */
+/** Only clusters with the upstream ZooKeeper need an installation, so a missing one is just a note. */
 function checkZooKeeper(env: DoctorInput['env']): Finding {
   try {
     const version = findPrograms([{ component: 'zookeeper' }], undefined, env)?.zookeeper?.version;

@@ -5,8 +5,9 @@ import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 
 /**
- * Makes the timeout of a start hold from now on: in real time, and for requests to nodes that hang. Starts of units are
- * still awaited, since whoever cleans up after a failure must find them.
+ * Turns a start's timeout into a hard deadline, which isn't extended on a busy machine. The returned runtime gives up
+ * on requests to hanging nodes at that deadline. It still waits for units to start, since the clean-up after a failure
+ * must find them.
  */
 export function holdTimeout(runtime: Runtime, seconds: number): { runtime: Runtime; deadline: number } {
   const deadline = performance.now() + seconds * 1000;

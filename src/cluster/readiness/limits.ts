@@ -1,4 +1,5 @@
-/** How long to wait for services. */
+// Ends a wait for services when one service, or the whole start, has used up its timeout.
+
 import { fairTime } from '../../support/contention.ts';
 import { type Check, fail, isPending, type Wait } from './state.ts';
 
@@ -15,7 +16,7 @@ export function startLimits(wait: Wait): void {
     const elapsedMs = passed();
     totalMs += elapsedMs;
     const pending = wait.checks.filter(isPending);
-    // A service's time runs only while what it needs is ready.
+    // A service's timeout only counts down while its dependencies are ready.
     const counted = wait.isStarting
       ? []
       : pending.filter(({ service }) => !pending.some((other) => service.after.includes(other.service.component)));
@@ -33,12 +34,12 @@ export function startLimits(wait: Wait): void {
   scope.defer(() => clearInterval(ticker));
 }
 
-/** In seconds. A program that starts slowly has its own limit, unless the general one is longer. */
+/** A program that starts slowly has its own timeout, unless the general one is longer. */
 function limitOf({ options }: Wait, { service }: Check): number {
   return Math.max(options.serviceTimeoutSeconds, service.startSeconds ?? 0);
 }
 
-/** In a log, where no progress is redrawn, a slow start would look like a hang. */
+/** Mentions a slow start, which would look like a hang in a log, where progress isn't redrawn. */
 function reportSlow(wait: Wait, checks: readonly Check[], elapsedMs: number): void {
   const reports = (ms: number) => Math.floor((ms - slowMs) / slowAgainMs);
   const slow = checks.find(

@@ -3,7 +3,7 @@ import { definitions } from '../../components/index.ts';
 import type { NodePlan, ServicePlan } from '../../plan/types.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 
-/** Asks a service, in its own protocol, whether it is ready. Never throws. */
+/** Checks, in the service's own protocol, whether the service is ready. Never throws. */
 export async function probe(service: ServicePlan, node: NodePlan, limits: ProbeLimits): Promise<Health> {
   try {
     return await definitions[service.component].probe(service.probe, limits, node.site);

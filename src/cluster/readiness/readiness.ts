@@ -1,3 +1,6 @@
+// Waits until a cluster's services are ready. A service is ready when its own probe succeeds and, for agents and
+// Marathon, when the leading master lists it (the master's "register"). Events from the runtime trigger probes early;
+// polling covers lost events.
 import type { Health } from '../../components/definition.ts';
 import { definitions } from '../../components/index.ts';
 import { servicesOf, unitOf } from '../../plan/services.ts';
@@ -13,9 +16,9 @@ import { type Check, fail, isPending, type ReadinessOptions, type ReadinessResul
 export interface Readiness {
   /** Resolves when every service is ready by its own protocol, or when one has failed. @throws on abort */
   readonly result: Promise<ReadinessResult>;
-  /** Takes an event of the runtime. */
+  /** Passes on an event from the runtime. */
   event(event: UnitEvent): void;
-  /** Tells that the runtime is starting units until this settles; meanwhile no service's own time runs. */
+  /** Suspends the timeouts of single services until `work`, the runtime's start of the units, has settled. */
   starting(work: Promise<void>): void;
 }
 
@@ -23,7 +26,7 @@ export interface Readiness {
 const mostExits = 3;
 const probeTimeoutMs = 2_000;
 
-/** Starts to wait. All its resources are released when there is a result. */
+/** Starts to wait for the services. All timers and probes end when there is a result. */
 export function awaitReady(options: ReadinessOptions): Readiness {
   const { promise: result, resolve, reject } = withResolvers<ReadinessResult>();
   const { signal, eventsOnlyMs } = options;
@@ -120,7 +123,7 @@ function onEvent(wait: Wait, event: UnitEvent): void {
   check.prompted = false;
   check.readyMs = undefined;
   check.works = registration?.each === true;
-  // It still contains the service that has ended.
+  // The known register still lists the service that has exited.
   wait.register = undefined;
   check.reason = event.reason;
   report(wait);
@@ -128,7 +131,7 @@ function onEvent(wait: Wait, event: UnitEvent): void {
   else askAll(wait);
 }
 
-/** Asks a service until its answer isn't needed any more. */
+/** Probes a service repeatedly, for as long as its response is needed. */
 async function ask(wait: Wait, check: Check): Promise<void> {
   const { options, scope, begunMs } = wait;
   if (scope.closed || !isWanted(wait, check)) return;
@@ -141,7 +144,7 @@ async function ask(wait: Wait, check: Check): Promise<void> {
   if (scope.closed) return;
   take(wait, check, health, askedMs);
   check.asking = false;
-  // Noticing a service late costs a hundredth of the start, and questions don't slow down programs that take a minute.
+  // The pause is 1% of the time so far: a quick start is noticed quickly, and a slow program isn't slowed by probes.
   const pauseMs = Math.min(Math.max(25, (performance.now() - begunMs) / 100), 200);
   check.timer = setTimeout(() => void ask(wait, check), check.askAgain ? 0 : pauseMs);
 }
@@ -150,7 +153,10 @@ function askAll(wait: Wait): void {
   for (const check of wait.checks) if (!check.asking) void ask(wait, check);
 }
 
-/** The leading master, or all if none is known, are also asked while services that work aren't known to have registered. */
+/**
+ * A service is probed until it is healthy. Masters are also probed for their register while a healthy service still has
+ * to appear in it: only the leader, or all masters if no leader is known.
+ */
 function isWanted(wait: Wait, check: Check): boolean {
   if (isPending(check) && !check.works) return mayBeReady(wait, check);
   if (!keepsRegister(check) || (wait.register && !check.leads)) return false;
@@ -199,7 +205,7 @@ function updateRegister(wait: Wait, master: Check, health: Health): void {
   for (const each of wait.checks) if (each !== master && keepsRegister(each)) each.leads = false;
 }
 
-/** Finds out whether a service is ready, or what it lacks. */
+/** Marks a service as ready, or notes what it still lacks. */
 function judge({ register, options, begunMs }: Wait, check: Check, askedMs: number): void {
   const { component } = check.service;
   const { registration } = definitions[component];
@@ -216,7 +222,7 @@ function judge({ register, options, begunMs }: Wait, check: Check, askedMs: numb
   check.notReadyMs = askedMs;
 }
 
-/** Shows what is missing of each component, and ends the wait when nothing is. */
+/** Shows what each component is waiting for, and ends the wait when all services are ready. */
 function report({ checks, steps, finish }: Wait): void {
   for (const [component, step] of steps) {
     const all = awaited(checks, component);

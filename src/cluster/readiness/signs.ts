@@ -3,7 +3,7 @@ import { definitions } from '../../components/index.ts';
 import type { Component } from '../../protocols/components.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 
-/** Messages by which Mesos, JVMs and Docker show what is missing, whichever program runs. The first match counts. */
+/** Lists messages of Mesos, JVMs and Docker that reveal a cause, whichever component runs. The first match counts. */
 const listGeneralSigns = (): Sign[] => [
   {
     code: 'OUT_OF_MEMORY',
@@ -43,7 +43,7 @@ const listGeneralSigns = (): Sign[] => [
   },
 ];
 
-/** The known cause that the reason for a failure, or the service's last log lines, show. */
+/** Searches a failure's reason and the service's last log lines for a known cause. */
 export function signOf(component: Component, lines: readonly string[]): Omit<Sign, 'text'> | undefined {
   const signs = [...(definitions[component].signs ?? []), ...listGeneralSigns()];
   const sign = signs.find(({ text }) => text.test(lines.join('\n')));
@@ -51,8 +51,8 @@ export function signOf(component: Component, lines: readonly string[]): Omit<Sig
 }
 
 /**
- * Log lines without those that real Mesos writes after the reason why it ends: its stack trace, and general advice,
- * part of which would remove all containers and images of the engine.
+ * Removes what upstream Mesos logs after the reason for its exit: a stack trace, and general advice, part of which
+ * would delete all of the engine's containers and images.
  */
 export function withoutNoise(log: readonly string[]): string[] {
   let advice = false;

@@ -1,3 +1,4 @@
+// The report of where the time of an `up` went, which is shown among the progress details.
 import { unitOf } from '../../plan/services.ts';
 import { type Component, componentTable } from '../../protocols/components.ts';
 import type { Check } from './state.ts';
@@ -34,14 +35,16 @@ export function momentsOf(checks: readonly Check[], started: ReadonlyMap<string,
 }
 
 /**
- * Divides the time of an `up`. A service's start-up begins when its container (or process) was started and its
- * dependencies were there: the first ready service of each component that it needs, and, for servers that elect a
- * leader, a majority of them started. It lasts until the service was ready.
+ * Splits the duration of an `up` into the services' own time and devcluster's overhead.
  *
- * The slowest chain leads from the service that was ready last back to the one that it waited for, and so on to one
- * that only waited for containers. Everything outside of its links is what devcluster and the engine added. The moment
- * at which a service became ready isn't known exactly, so the time between the last negative answer and the first
- * positive one counts as added: that part is never understated.
+ * A service's own time begins when its container or process has been started and its dependencies are met, and ends
+ * when the service is ready. A dependency is met by the first ready service of that component. Servers that elect a
+ * leader also need a majority of their peers to be started.
+ *
+ * The slowest chain leads from the service that was ready last back to the one that it waited for, and so on, to a
+ * service that only waited for its container. All time outside this chain is overhead of devcluster and Docker. The
+ * exact moment at which a service became ready is unknown, so the time between the last failed probe and the first
+ * successful one counts as overhead too. The overhead is therefore never understated.
  */
 export function breakDown({ imagesMs, askedMs, readyMs, services }: StartUp) {
   const firstReady = (component: Component) => inOrder(services.filter((each) => each.component === component))[0];
@@ -62,7 +65,7 @@ export function breakDown({ imagesMs, askedMs, readyMs, services }: StartUp) {
     return { ms: Math.min(needed.readyMs, by), needed };
   };
 
-  /** From the service that everything waited for to the one that was ready last: its own time, and until that was noticed. */
+  /** The slowest chain, earliest service first. `noticedMs` is the time that polling took to notice the readiness. */
   const chain: { id: string; ownMs: number; noticedMs: number }[] = [];
   let head = readyMs;
   let next = inOrder(services).at(-1);

@@ -10,20 +10,20 @@ export interface ReadinessOptions {
   nodes: readonly NodePlan[];
   /** Only wait for these components; default: all. */
   only?: readonly Component[] | undefined;
-  /** The limit for everything. */
+  /** The timeout for the whole wait. */
   timeoutSeconds: number;
-  /** When that limit ends, by `performance.now()`. Without it, time counts less on a busy machine. */
+  /** A hard end of the whole wait, by `performance.now()`. Without it, the timeout is stretched on a busy machine. */
   deadline?: number | undefined;
-  /** The limit for one service, from the moment when its dependencies are ready. */
+  /** The timeout for one service, from the moment when its dependencies are ready. */
   serviceTimeoutSeconds: number;
   progress: Progress;
   signal: AbortSignal;
   /**
-   * For how long services are only asked when an event says that they are ready. After that, they are also asked
-   * unprompted, in case an event was lost. 0 if there are no events.
+   * During this time, a service is only probed after an event has reported it as ready. Afterwards all services are
+   * polled, in case an event was lost. It is 0 if the runtime sends no events.
    */
   eventsOnlyMs: number;
-  /** Asks a service, in its own protocol, whether it is ready. */
+  /** Checks, in the service's own protocol, whether the service is ready. */
   probe(service: ServicePlan, node: NodePlan, limits: ProbeLimits): Promise<Health>;
   /** How many processes compete for each core; default: the system's load. */
   contention?: (() => number) | undefined;
@@ -35,7 +35,10 @@ export interface ReadinessFailure {
   /** Undefined: the whole node. */
   component: Component | undefined;
   reason: string;
-  /** Which limit was exceeded: that of one service, or that of everything. Undefined: it has ended. */
+  /**
+   * Which timeout has expired: that of one service, or that of the whole wait. Undefined if the service or node has
+   * exited.
+   */
   limit: { of: 'service' | 'all'; seconds: number } | undefined;
   pending: readonly { service: string; reason: string }[];
 }
@@ -54,16 +57,16 @@ export interface Wait {
   readonly begunMs: number;
   /** Dependencies first, so that a cause comes before its consequences. */
   readonly checks: readonly Check[];
-  /** Of the components that aren't ready. */
+  /** The progress steps of the components that aren't ready yet. */
   readonly steps: Map<Component, Step>;
   /** Closed when there is a result. */
   readonly scope: Scope;
   readonly finish: (result: ReadinessResult) => void;
-  /** Troubles that were reported to the user. */
+  /** The services' warnings that the user has already seen. */
   readonly reported: Set<string>;
-  /** What the leading master said last; undefined if none is known to lead. */
+  /** The agents and frameworks that the leading master listed last; undefined if no master is known to lead. */
   register: Register | undefined;
-  /** Whether the runtime is starting units; meanwhile no service's own time runs. */
+  /** Whether the runtime is still starting units, which suspends the timeouts of single services. */
   isStarting: boolean;
 }
 
@@ -72,11 +75,14 @@ export interface Check {
   readonly id: string;
   readonly node: NodePlan;
   readonly service: ServicePlan;
-  /** False for masters that are only asked which of the awaited services have registered. */
+  /** False for a master that is only probed to learn which of the awaited services have registered. */
   readonly awaited: boolean;
-  /** Whether an event said that it is ready. */
+  /** Whether an event has reported the service as ready. */
   prompted: boolean;
-  /** Whether it is ready by its own account, if it is asked at all. It may have to register, too. */
+  /**
+   * Whether its last probe succeeded; true for services that are only checked by their registration. To be ready, the
+   * service may also have to register with the leading master.
+   */
   works: boolean;
   leads: boolean;
   /** Why it isn't ready, as a part of a sentence. */
@@ -85,7 +91,7 @@ export interface Check {
   notReadyMs?: number | undefined;
   readyMs?: number | undefined;
   exits: number;
-  /** How long it could have become ready, but wasn't. */
+  /** How much of the service's own timeout is used up. */
   waitedMs: number;
   asking?: boolean;
   askAgain?: boolean | undefined;

@@ -11,11 +11,11 @@ import type { ReadinessOptions, ReadinessResult } from './state.ts';
 
 export interface WaitOptions extends Omit<ReadinessOptions, 'eventsOnlyMs' | 'contention'> {
   runtime: Runtime;
-  /** For a timeout that the user gave; the default is longer on a busy machine. */
+  /** Is set for a timeout that the user gave. Other timeouts are stretched on a busy machine. */
   isRealTime?: boolean;
 }
 
-/** The limit in seconds for a whole start: the configured one; by default, longer with programs that start slowly. */
+/** Returns the timeout for a whole start, in seconds. The default is extended for programs that start slowly. */
 export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): number {
   if (timeouts.up !== settings['timeouts.up'].default) return timeouts.up;
   const slowest = plan.nodes.flatMap(servicesOf).map(({ startSeconds }) => startSeconds ?? 0);
@@ -23,8 +23,9 @@ export function timeLimit({ timeouts }: ClusterConfig, plan: ClusterPlan): numbe
 }
 
 /**
- * Runs `start` while watching the units, and resolves when their services are ready. `start` must not stop a unit: its
- * end would count as a failure. The timeout begins now, and also limits requests to the runtime that `start` gets.
+ * Runs `start` while watching the units, and resolves when their services are ready. `start` must not stop a unit,
+ * since the unit's end would count as a failure. The timeout begins now; a hard one also applies to the requests of the
+ * runtime that is passed to `start`.
  * @throws DevclusterError naming the service at fault, with its last log lines; the signal's reason
  */
 export async function startAndWait(
@@ -39,7 +40,7 @@ export async function startAndWait(
     signal: AbortSignal.any([signal, stopWaiting.signal]),
     eventsOnlyMs: chooseEventsOnlyMs(runtime, plan),
   });
-  // Watching a node that runs already costs Docker much, and only events of the awaited ones are used.
+  // Only the awaited nodes are watched, because watching a running node is expensive in Docker.
   const awaited = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
   runtime.watch({ ...plan, nodes: awaited }, readiness.event, stopWaiting.signal);
   const timeoutMs = Math.min(options.serviceTimeoutSeconds, options.timeoutSeconds) * 1000;

@@ -2,7 +2,7 @@ import { servicesOf } from '../../plan/services.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import { isMadeBySudo, othersHaveLogins, rootsOwn } from '../process/access.ts';
 
-/** Sentences about who can use a cluster, if not simply its owner, and what that allows. */
+/** Lists sentences about who besides its owner can use a cluster, and what that access allows. */
 export function accessNotesOf(plan: ClusterPlan): string[] {
   return [...engineNoteOf(plan), ...othersNotesOf(plan)];
 }

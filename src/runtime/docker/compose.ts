@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { ContainerCreateOptions, Ulimit } from 'dockerode';
 import { labels, networkName, portForwarderName } from '../../components/docker-names.ts';
 import type { EngineTraits } from '../../components/image-sets.ts';
-import type { ClusterPlan, ContainerPlan, NodePlan } from '../../plan/types.ts';
+import type { ClusterPlan, ContainerPlan, NodePlan, UnitPlan } from '../../plan/types.ts';
 import {
   type ContainerContext,
   type ContainerSpec,
@@ -17,7 +17,7 @@ import { formatSubnet, gatewayOf, parseSubnet, poolOf } from './network/subnets.
 /** A compose file and the files that it needs. */
 export interface Composition {
   document: Record<string, unknown>;
-  /** Files of real programs, by paths relative to the compose file. */
+  /** The files of upstream programs, with paths relative to the compose file. */
   files: readonly { path: string; content: Buffer; mode: number }[];
 }
 
@@ -29,45 +29,62 @@ export interface Composition {
  */
 export function compose(context: ContainerContext, subnet: string, cgroups: EngineTraits['cgroups']): Composition {
   const { plan } = context;
-  const files: Composition['files'][number][] = [];
-  const services: Record<string, unknown> = {};
-  const volumes: Record<string, unknown> = {};
+  const parts: ComposeParts = { services: {}, volumes: {}, files: [] };
   for (const node of plan.nodes) {
-    const holder = hasHolder(node);
-    if (holder) services[node.name] = toService(plan, holderContainer(context, node));
-    for (const unit of node.units) {
-      const spec = unitContainer(context, node, unit);
-      const name = !holder ? node.name : `${node.name}-${isHost(unit) ? 'host' : unit.services[0]?.component}`;
-      const beside = isHost(unit) ? {} : filesBeside(plan, name, spec, files);
-      // Only docker-compose 2 knows this key. With cgroup v1, containers are in the machine's namespace anyway.
-      const namespace = cgroups === 'v2' && spec.options.HostConfig?.PidMode ? { cgroup: 'host' } : {};
-      services[name] = { ...toService(plan, spec, holder ? node : undefined), ...beside, ...namespace };
-      const programs = unit.services[0]?.container?.programs;
-      if (programs) {
-        services[programsService] = bringingPrograms(plan, programs);
-        services[name] = { ...(services[name] as object), depends_on: [node.name, programsService] };
-      }
-      for (const mount of spec.options.HostConfig?.Mounts ?? [])
-        if (mount.Type === 'volume')
-          volumes[mount.Source] = {
-            name: mount.Source,
-            labels: { [labels.cluster]: plan.name, [labels.node]: node.name, [labels.kind]: 'volume' },
-          };
-    }
+    if (hasHolder(node)) parts.services[node.name] = toService(plan, holderContainer(context, node));
+    for (const unit of node.units) addUnit(parts, context, { node, unit, cgroups });
   }
-  if (plan.portForwarder) {
-    const spec = forwarderContainer(context);
-    services['port-forwarder'] = toService(plan, spec);
-    const name = portForwarderName(plan.name);
-    volumes[name] = { name, labels: { [labels.cluster]: plan.name, [labels.kind]: 'volume' } };
-  }
+  if (plan.portForwarder) addPortForwarder(parts, context);
+  const { services, volumes, files } = parts;
   const networks = { cluster: clusterNetwork(plan, subnet) };
   return { document: escaped({ services, networks, volumes }) as Record<string, unknown>, files };
 }
 
+/** The sections of the compose file, and the files beside it, while they are being filled. */
+interface ComposeParts {
+  services: Record<string, object>;
+  volumes: Record<string, object>;
+  files: Composition['files'][number][];
+}
+
+function addUnit(
+  { services, volumes, files }: ComposeParts,
+  context: ContainerContext,
+  { node, unit, cgroups }: { node: NodePlan; unit: UnitPlan; cgroups: EngineTraits['cgroups'] },
+): void {
+  const { plan } = context;
+  const spec = unitContainer(context, node, unit);
+  const name = serviceNameOf(node, unit);
+  const programs = unit.services[0]?.container?.programs;
+  services[name] = {
+    ...toService(plan, spec, hasHolder(node) ? node : undefined),
+    ...(!isHost(unit) && filesBeside(plan, name, spec, files)),
+    // Only docker-compose 2 knows this key. With cgroup v1, containers are in the machine's namespace anyway.
+    ...(cgroups === 'v2' && spec.options.HostConfig?.PidMode ? { cgroup: 'host' } : {}),
+    ...(programs && { depends_on: [node.name, programsService] }),
+  };
+  if (programs) services[programsService] = bringingPrograms(plan, programs);
+
+  const volumeLabels = { [labels.cluster]: plan.name, [labels.node]: node.name, [labels.kind]: 'volume' };
+  for (const mount of spec.options.HostConfig?.Mounts ?? [])
+    if (mount.Type === 'volume') volumes[mount.Source] = { name: mount.Source, labels: { ...volumeLabels } };
+}
+
+function serviceNameOf(node: NodePlan, unit: UnitPlan): string {
+  if (!hasHolder(node)) return node.name;
+  return `${node.name}-${isHost(unit) ? 'host' : unit.services[0]?.component}`;
+}
+
+function addPortForwarder({ services, volumes }: ComposeParts, context: ContainerContext): void {
+  const { plan } = context;
+  services['port-forwarder'] = toService(plan, forwarderContainer(context));
+  const name = portForwarderName(plan.name);
+  volumes[name] = { name, labels: { [labels.cluster]: plan.name, [labels.kind]: 'volume' } };
+}
+
 /**
- * Its gateway must be the one that the nodes know: other users of this machine seem to come from there, so they are only
- * refused at that address. Docker itself would choose the first address of `ip_range`.
+ * The gateway must be the address that the nodes expect. Other users of this machine appear to connect from the
+ * gateway, and the nodes reject them by that address. Docker itself would choose the first address of `ip_range`.
  */
 function clusterNetwork({ name }: ClusterPlan, subnet: string): Record<string, unknown> {
   const parsed = parseSubnet(subnet);
@@ -103,7 +120,7 @@ function bringingPrograms(plan: ClusterPlan, { image, folder, volume }: NonNulla
   };
 }
 
-/** The files that real programs read are bind mounts from beside the compose file. */
+/** Adds an upstream program's files to `all`, and returns the volumes that mount them from beside the compose file. */
 function filesBeside(
   plan: ClusterPlan,
   name: string,

@@ -9,7 +9,7 @@ import { engineMessage, statusOf, unlessStatus } from './engine/errors.ts';
 
 type ContainerKind = 'node' | 'holder' | 'service' | 'port-forwarder' | 'task';
 
-/** Agents create the others. */
+/** The kinds of containers that the runtime creates. Agents create the containers of tasks. */
 const ownKinds: readonly ContainerKind[] = ['node', 'holder', 'service', 'port-forwarder'];
 
 /** A container of a cluster, as the engine's list shows it. */
@@ -22,7 +22,7 @@ export interface OwnContainer {
   component: string;
   /** `created`, `running`, `paused`, `restarting`, `exited`, `removing` or `dead`. */
   state: string;
-  /** Only if it has ended. */
+  /** Is only set if the container has exited. */
   exitCode: number | undefined;
   image: string;
   hash: string | undefined;
@@ -60,7 +60,7 @@ function toOwn(info: ContainerInfo): OwnContainer {
   };
 }
 
-/** Nodes of the first release got their settings in a file, those of the second have no label. */
+/** Nodes of the first release got their settings in a file, and those of the second release have no build label. */
 function otherProgram({ Command, Labels }: ContainerInfo): OtherProgram | undefined {
   if (!Command.includes('/node-host.cjs')) return undefined;
   if (Command.includes('/etc/devcluster/unit.json')) return { age: 'first' };

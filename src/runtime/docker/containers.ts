@@ -1,3 +1,6 @@
+// Pure functions that turn a plan into container specifications. A node with only embedded services is one container,
+// the node host. A node with upstream programs has one container for each, and a "holder": an idle container that owns
+// the node's address, and whose network the others join.
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { ContainerCreateOptions } from 'dockerode';
@@ -21,7 +24,7 @@ import type { TarEntry } from './engine/archive.ts';
 import { inImage } from './images/embedded-image.ts';
 import { gatewayOf, parseSubnet } from './network/subnets.ts';
 
-/** The description of a container for a part of a plan; pure. */
+/** Describes the container for one part of a plan. */
 export interface ContainerSpec {
   name: string;
   /** The options for the engine's API. */
@@ -36,7 +39,7 @@ export interface ContainerContext {
   plan: ClusterPlan;
   /** Reference of the embedded image. */
   embeddedImage: string;
-  /** The path of the engine's socket on its machine; plans have the usual one. */
+  /** The path of the engine's socket on the engine's machine. It replaces the usual path, which plans contain. */
   engineSocket: string;
   /** Folder of the cluster's record. */
   folder: string;
@@ -82,7 +85,7 @@ export function containerName(plan: ClusterPlan, unit: UnitPlan): string {
   return serviceContainerName(plan.name, unit.node, unit.services[0]?.component ?? 'service');
 }
 
-/** The container of a unit; with `holder`, one that joins its network. */
+/** Describes the container of a unit. If the node has a holder, the container joins the holder's network. */
 export function unitContainer(context: ContainerContext, node: NodePlan, unit: UnitPlan): ContainerSpec {
   const joined = hasHolder(node);
   const base = isHost(unit) ? hostContainer(context, node, unit) : serviceContainer(context, node, unit.services[0]!);
@@ -164,7 +167,7 @@ function hostContainer(
       ...common(),
       Mounts: [
         { Type: 'volume', Source: volumeName(plan.name, node.name), Target: dataDir },
-        // Access to it means full control of the engine's machine.
+        // Access to the engine's socket means full control of the engine's machine, so only agents get it.
         ...(hasAgent ? [{ Type: 'bind' as const, Source: source, Target: engineSocket }] : []),
         ...(plan.portForwarder ? [forwarderMount(plan)] : []),
       ],
@@ -199,7 +202,7 @@ function accessOf({ portForwarder }: ClusterPlan): Pick<HostSpec, 'access' | 'fo
  */
 const maxOpenFiles = 16_384;
 
-/** A real program in a container of its own, as its image expects it. */
+/** Describes the container of an upstream program, set up as its image expects. */
 function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node: NodePlan, service: ServicePlan) {
   const { container: own } = service;
   const kept = (own?.volumes ?? []).map((target) => ({
@@ -235,7 +238,7 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
           ReadOnly: readOnly,
         })),
       ],
-      // In a cgroup namespace of its own it would see the groups of others as paths that begin with `/../`.
+      // In its own cgroup namespace, the program would see other cgroups as paths that begin with `/../`.
       ...(own?.hostPid ? { PidMode: 'host', CgroupnsMode: 'host' } : {}),
       CapAdd: own?.capabilities.add.length ? own.capabilities.add : undefined,
       CapDrop: own?.capabilities.drop.length ? own.capabilities.drop : undefined,
@@ -247,7 +250,7 @@ function serviceContainer({ plan, engineSocket: socket }: ContainerContext, node
   return { options, files: filesOf([service]) };
 }
 
-/** The volume is created and filled before, never by this mount. */
+/** The volume with the programs is created and filled beforehand, never by this mount. */
 function programMounts(plan: ClusterPlan, own: ContainerPlan | undefined) {
   if (!own?.programs) return [];
   const { volume, target } = own.programs;
@@ -288,7 +291,9 @@ function joining(plan: ClusterPlan, node: NodePlan) {
 
 const nodeSharedMemory = 2 ** 30;
 
-/** The node's own identity: its name and address, the names of all nodes, its resolvers and published ports. */
+/**
+ * Adds the node's network identity: its name and address, the names of all nodes, its resolvers and published ports.
+ */
 function withNetwork(
   { plan }: ContainerContext,
   node: NodePlan,
@@ -322,7 +327,7 @@ function withNetwork(
       PortBindings: bindings,
       // With the engine's DNS, the name of a stopped node would disappear, and programs on the other nodes would fail.
       ExtraHosts: plan.nodes.map(({ name, site }) => `${name}:${site.address}`),
-      // Without Mesos-DNS the engine's own resolver.
+      // A node without Mesos-DNS uses the engine's own resolver.
       ...(hasService(node, 'mesos-dns') ? { Dns: [address, ...others].slice(0, 3) } : {}),
     },
     NetworkingConfig: {

@@ -39,7 +39,8 @@ const isTaken =
 const mostRequests = 10;
 
 /**
- * Repeats a request until it was taken: some shells miss a signal that arrives just before they wait for their child.
+ * Repeats the signal until it has had its effect, since some shells miss a signal that arrives just before they wait
+ * for their child.
  * @returns false when the container isn't running
  */
 async function signalSupervisor(

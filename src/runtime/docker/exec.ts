@@ -47,8 +47,8 @@ export async function execInContainer(
 }
 
 /**
- * Runs a program in a container of a node until it ends. @throws DevclusterError conflict when the container isn't
- * running
+ * Runs a program in a node's container, and resolves with its exit code and output.
+ * @throws DevclusterError conflict when the container isn't running
  */
 export async function runInside(
   docker: Docker,

@@ -10,12 +10,12 @@ import { createLineReader } from './engine/log-stream.ts';
 
 /** 128 and the number of SIGKILL. */
 const killedCode = 137;
-/** Those of a program that was asked to end. */
+/** The exit codes of a program that was stopped on request. */
 const stoppedCodes = [0, 143];
 /** V8 prints a stack trace after a fatal error. */
 const readLines = 60;
 
-/** Why containers have ended, by the engine and by what their hosts have left in them. */
+/** Finds out why containers have exited, from the engine's state and from the files and logs of their node hosts. */
 export async function inspectFailures(docker: Docker, plan: ClusterPlan): Promise<UnitFailure[]> {
   const units = plan.nodes.flatMap((node) => node.units);
   const found = await Promise.all(units.map((unit) => failureOf(docker.getContainer(containerName(plan, unit)), unit)));
@@ -26,8 +26,8 @@ async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<U
   const found = await unlessStatus(container.inspect(), 404);
   if (!found) return { unit: unit.id, restart: 'none', cause: 'removed' };
   const { State, RestartCount, HostConfig } = found;
-  const restart = State.Restarting ? 'pending' : State.Running ? 'done' : 'none';
-  // Real programs exit as a matter of course, as when they lose leadership. A start on request resets the count.
+  const restart = restartStateOf(State);
+  // Upstream programs exit routinely, as when they lose leadership. A start on request resets the restart count.
   if (restart === 'done' ? !isHost(unit) || !RestartCount : stoppedCodes.includes(State.ExitCode)) return undefined;
   const known = { unit: unit.id, restart } as const;
   // Only devcluster takes the restart policy from a host's container.
@@ -38,6 +38,11 @@ async function failureOf(container: Docker.Container, unit: UnitPlan): Promise<U
   if (restart === 'done') return { ...known, cause: 'unknown' };
   const isOutOfMemory = State.OOMKilled && State.ExitCode === killedCode;
   return { ...known, cause: isOutOfMemory ? 'out-of-memory' : 'unknown', exitCode: State.ExitCode };
+}
+
+function restartStateOf({ Restarting, Running }: Docker.ContainerInspectInfo['State']): UnitFailure['restart'] {
+  if (Restarting) return 'pending';
+  return Running ? 'done' : 'none';
 }
 
 async function crashOf(container: Docker.Container, isRunning: boolean) {

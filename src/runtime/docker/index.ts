@@ -99,7 +99,7 @@ export function createDockerRuntime(options: DockerRuntimeOptions): Runtime {
       try {
         yield* await engine.with(async (docker) => readLogs(docker, plan, node, { ...query, component }));
       } catch (error) {
-        // The engine is only asked when the first line is.
+        // The generator only contacts the engine when its first line is read, which is outside `engine.with`.
         throw engineError(error, engine.endpoint);
       }
     },

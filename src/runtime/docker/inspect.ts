@@ -9,7 +9,7 @@ import { succeedsInContainer } from './exec.ts';
 import { type Inspected, inspectContainer, isCutOff } from './inspected.ts';
 import { readStatus } from './status-file.ts';
 
-/** The state of the plan's units, by the engine and the node hosts. */
+/** Gets the state of the plan's units from the engine and the node hosts. */
 export async function inspectUnits(
   docker: Docker,
   plan: ClusterPlan,
@@ -47,15 +47,13 @@ async function inspectUnit(
     ...(container ? { containerId: container.id.slice(0, 12), image: container.image } : {}),
     stoppedServices: [],
     other: container?.other,
-    // One that has never run isn't connected yet.
+    // A container that has never run isn't connected to the network yet.
     partitioned:
       holder !== undefined && holder.state !== 'created' && !holder.networks.includes(networkName(plan.name)),
   };
 }
 
-/**
- * Caches answers, so that the engine is asked only once about each container: all units of a node need the same holder.
- */
+/** Caches the engine's responses, so that a holder is inspected once, and not for each unit of its node. */
 export interface Inspections {
   readonly docker: Docker;
   /** By the ids of the containers. */
@@ -73,8 +71,8 @@ function inspect({ docker, asked }: Inspections, id: string): Promise<Inspected 
 }
 
 /**
- * The state of a unit's container. It has failed if the network that it joined is gone, since the holder of that was
- * restarted.
+ * Finds the state of a unit's container. A running container counts as failed if it has lost the network that it
+ * joined, which happens when the holder restarts.
  * @param joins whether its network is the holder's
  */
 export async function stateOf(
@@ -122,7 +120,7 @@ async function stoppedBySupervisor(docker: Docker, container: OwnContainer, unit
   const [service] = unit.services;
   const file = service?.container?.supervisor?.stoppedFile;
   if (!service || file === undefined) return [];
-  // Not by copying the file: before Engine 25, that mounts the container's binds in it once more.
+  // The file isn't copied out, because before Engine 25 that mounts the container's binds a second time.
   const held = await succeedsInContainer(docker, container.id, ['/bin/sh', '-c', '[ -e "$0" ]', file]);
   return held ? [{ component: service.component, reason: stoppedOnRequest }] : [];
 }

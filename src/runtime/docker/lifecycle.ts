@@ -1,3 +1,5 @@
+// Starts, stops, kills, pauses and partitions the containers of a node. A "holder" is the idle container whose network
+// a node's other containers join.
 import type Docker from 'dockerode';
 import { labels, networkName, nodeContainerName } from '../../components/docker-names.ts';
 import type { ClusterPlan, NodePlan } from '../../plan/types.ts';
@@ -8,7 +10,7 @@ import { createContainer } from './engine/client.ts';
 import { engineMessage, nameInUse, unlessStatus } from './engine/errors.ts';
 import { inspectContainer, isCutOff } from './inspected.ts';
 
-/** The time between SIGTERM and SIGKILL, of which hosts give their tasks three seconds. */
+/** The time between SIGTERM and SIGKILL for a unit. Node hosts give three seconds of it to their tasks. */
 const stopSeconds = 20;
 const taskStopSeconds = 3;
 
@@ -119,7 +121,7 @@ export async function stopUnit(docker: Docker, name: string): Promise<void> {
   await leaveDown(docker, [{ id: name }]);
 }
 
-/** Keeps the engine from restarting them; only `startContainer` does then. */
+/** Removes the containers' restart policy, so that they stay down until `startContainer` starts them. */
 export function leaveDown(docker: Docker, containers: readonly Pick<OwnContainer, 'id'>[]): Promise<void> {
   return forAll(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
@@ -150,7 +152,7 @@ export async function pauseNode(docker: Docker, plan: ClusterPlan, node: NodePla
   await forAll(docker, tasks.filter(isRunning), (container) => container.pause());
 }
 
-/** Resumes tasks first, so that health checks find them answering. */
+/** Resumes tasks first, so that they pass their next health checks. */
 export async function resumeNode(docker: Docker, plan: ClusterPlan, node: NodePlan): Promise<void> {
   const { units, tasks } = await containersOfNode(docker, plan, node);
   await unpauseAll(docker, tasks);
@@ -176,7 +178,7 @@ export async function partitionNode(docker: Docker, plan: ClusterPlan, node: Nod
         EndpointConfig: { IPAMConfig: { IPv4Address: node.site.address }, Aliases: [node.name] },
       } as never);
   } catch (error) {
-    // It is in that state already.
+    // These errors mean that the node is already in the desired state.
     if (!/is not connected to|already exists in network|already attached/i.test(engineMessage(error))) throw error;
   }
 }

@@ -36,15 +36,15 @@ export async function* readLogs(
     last.set(name, lines.at(-1)?.stamp ?? '');
     past.push(...lines);
   }
-  past.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0));
+  past.sort((a, b) => compareStamps(a.stamp, b.stamp));
   const chosen = query.tail === undefined ? past : past.slice(Math.max(0, past.length - query.tail));
   for (const { line } of chosen) yield line;
-  if (query.follow) yield* follow(docker, plan, node, units, last, query);
+  if (query.follow) yield* follow(docker, { plan, node, units }, last, query);
 }
 
 /**
- * By how many milliseconds the engine's clock, which provides the times of log lines, is ahead of this machine's. A
- * virtual machine's clock may be wrong by minutes after the laptop was suspended.
+ * Measures how far the engine's clock, which stamps the log lines, is ahead of this machine's. A virtual machine's
+ * clock may be wrong by minutes after the host machine was suspended.
  */
 async function aheadMs(docker: Docker): Promise<number> {
   const { SystemTime } = (await docker.info()) as { SystemTime?: string };
@@ -53,9 +53,14 @@ async function aheadMs(docker: Docker): Promise<number> {
   return Math.abs(ms) > 1000 ? ms : 0;
 }
 
+function compareStamps(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
+}
+
 type ToLine = (line: ContainerLine) => LogLine | undefined;
 
-/** Selects the wanted lines of a container, and adds their source. */
+/** Returns a function that selects the requested lines of a container, and adds their source. */
 function lineReader(node: NodePlan, unit: UnitPlan, query: NodeLogQuery): ToLine {
   return ({ stream, stamp, text }) => {
     const time = Date.parse(stamp);
@@ -100,11 +105,10 @@ async function fetchLines(docker: Docker, name: string, tail: number | undefined
   return bytes ? createLineReader()(bytes) : [];
 }
 
+/** @param last the stamp of the last line that was already read, by container name */
 async function* follow(
   docker: Docker,
-  plan: ClusterPlan,
-  node: NodePlan,
-  units: readonly UnitPlan[],
+  { plan, node, units }: { plan: ClusterPlan; node: NodePlan; units: readonly UnitPlan[] },
   last: ReadonlyMap<string, string>,
   query: NodeLogQuery,
 ): AsyncGenerator<LogLine> {
@@ -124,8 +128,8 @@ async function* follow(
 }
 
 /**
- * Lines after the one with that time, across restarts of the container, until the signal aborts. The time only marks
- * where to go on: if the engine's clock is set back, later lines have earlier times.
+ * Follows a container's log from the line stamped `after`, across restarts, until the signal aborts. The stamp only
+ * marks where to resume: if the engine's clock is set back, later lines have earlier stamps.
  */
 async function followContainer(
   docker: Docker,
@@ -155,7 +159,7 @@ async function followContainer(
           onLine(line);
         }
     } catch {
-      // It is being replaced, or the engine is restarting; retried below.
+      // The container is being replaced, or the engine is restarting. The loop tries again.
     }
     await sleep(pauseMs, signal).catch(() => {});
   }

@@ -6,8 +6,8 @@ import { createContainer } from './engine/client.ts';
 import { engineMessage, unlessStatus } from './engine/errors.ts';
 
 /**
- * Whether tasks can have a folder of this machine as a volume. An engine elsewhere, or in a virtual machine, has another
- * one at that path, or none. This asks for a file in a container that is never started.
+ * Checks whether tasks can mount a folder of this machine. An engine elsewhere, or in a virtual machine, sees another
+ * folder at that path, or none. The check looks for one of the folder's files in a container that is never started.
  */
 export async function seesFolder(docker: Docker, plan: ClusterPlan, folder: string): Promise<boolean> {
   const node = await unlessStatus(

@@ -1,3 +1,4 @@
+// Gathers from the Docker engine what `generate compose` needs, without creating a cluster.
 import { volumeName } from '../../components/docker-names.ts';
 import { cgroupsOf, suitableSet } from '../../components/image-sets.ts';
 import { type ClusterPlan, type NodeSite, type Site, standardPorts } from '../../plan/types.ts';
@@ -21,8 +22,8 @@ import { secretsDir, withFewPorts } from './reserve.ts';
 type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
- * Where a cluster would run in this user's engine, without reserving anything: the first addresses for its name, and
- * task ports that are free at the moment.
+ * Computes the allocation that a cluster would get in this user's engine, without reserving anything: the first
+ * addresses for its name, and task ports that are free at the moment.
  * @throws DevclusterError missing when no engine answers
  */
 export async function plannedSite(env: Variables, request: SiteRequest): Promise<Site> {
@@ -38,14 +39,12 @@ export async function plannedSite(env: Variables, request: SiteRequest): Promise
   const blocks = blocksOf(request.cluster);
   const taken = { claims: readClaims(claimsFolder), listeners: listListeners() };
   const standard = new Set(Object.values(standardPorts));
-  const localPorts = findLocalPorts(
-    sharesNetwork ? request : withFewPorts(request),
-    undefined,
+  const localPorts = findLocalPorts(sharesNetwork ? request : withFewPorts(request), undefined, {
     taken,
-    standard,
-    ephemeralPorts(),
-    request.cluster,
-  );
+    servicePorts: standard,
+    ephemeral: ephemeralPorts(),
+    key: request.cluster,
+  });
   const nodes = request.nodes.map(({ name }, i): NodeSite => {
     const host = perNode ? loopback(subnetOf(request.cluster, 0), i + 1) : '127.0.0.1';
     const published = portNames.map((port) => {

@@ -40,7 +40,7 @@ export async function removeFromDocker(
   ]);
 }
 
-/** A container that is being removed uses it a little longer. */
+/** The removal is retried, since a container that is being removed uses its volume a little longer. */
 async function removeVolume(volume: Docker.Volume): Promise<void> {
   const isUsed = (error: unknown) => /volume is in use/i.test(engineMessage(error));
   await retry(() => unlessStatus(volume.remove(), 404), { delayMs: 20, timeoutMs: 5_000, retryable: isUsed });

@@ -49,30 +49,17 @@ export async function reserveInDocker(
   options: DockerReserveOptions,
 ): Promise<Site> {
   const { rootless, sharesNetwork, isThisMachine } = await engine.machine();
-  // An existing cluster doesn't change the method: it would find its ports taken by itself.
+  // An existing cluster keeps its way of publishing ports; with the other way, it would find its own ports taken.
   const forwarded = known ? known.forwarded === true : sharesNetwork;
   const publishAt = publishAddress(engine, request, { rootless, isThisMachine });
-  const containers = await engine.with(async (docker) => {
-    const [found, network] = await Promise.all([
-      containersOf(docker, request.cluster),
-      inspectNetwork(docker, networkName(request.cluster)),
-    ]);
-    if (network && network.Labels?.[labels.cluster] !== request.cluster) throw nameInUse(`a network '${network.Name}'`);
-    refuseOtherFolder(request.cluster, options.paths.folder, [
-      ...found,
-      ...(network ? [{ name: network.Name, folder: network.Labels?.[labels.folder] }] : []),
-    ]);
-    // Remains of a cluster without a record would occupy the names of the new one.
-    const left = known ? [] : found;
-    await forAll(docker, left, removeContainer);
-    if (!known && network) await removeNetwork(docker, network.Id);
-    return known ? found : [];
-  });
+  const containers = await engine.with((docker) =>
+    takeOverName(docker, request.cluster, { folder: options.paths.folder, isKnown: known !== undefined }),
+  );
   const alive = containers.filter(isAlive);
   const running = new Set(alive.map(({ node }) => node));
-  // After an interrupted command it may still have the ports of nodes that have ended.
+  // After an interrupted command, the forwarder may still hold the ports of nodes that have ended.
   const hasPorts = alive.some(({ kind }) => kind === 'port-forwarder');
-  // The engine syncs each volume to its disk, which takes as long as everything else.
+  // Volumes are created while the ports are reserved, because the engine's sync of each volume to disk is slow.
   const local = isLocal(engine.endpoint);
   const making = engine.with((docker) =>
     makeParts(docker, request, known, { folder: options.paths.folder, local, forwarded }),
@@ -105,6 +92,31 @@ export async function reserveInDocker(
   return request.programs ? { ...site, imageSet: known?.imageSet ?? (await suitableFor(engine)) } : site;
 }
 
+/**
+ * Checks that nobody else uses the cluster's name in the engine. For a new cluster, it removes what an earlier one
+ * without a record has left, which would occupy the names.
+ * @returns the cluster's containers
+ */
+async function takeOverName(
+  docker: Docker,
+  cluster: string,
+  { folder, isKnown }: { folder: string; isKnown: boolean },
+): Promise<OwnContainer[]> {
+  const [containers, network] = await Promise.all([
+    containersOf(docker, cluster),
+    inspectNetwork(docker, networkName(cluster)),
+  ]);
+  if (network && network.Labels?.[labels.cluster] !== cluster) throw nameInUse(`a network '${network.Name}'`);
+  refuseOtherFolder(cluster, folder, [
+    ...containers,
+    ...(network ? [{ name: network.Name, folder: network.Labels?.[labels.folder] }] : []),
+  ]);
+  if (isKnown) return containers;
+  await forAll(docker, containers, removeContainer);
+  if (network) await removeNetwork(docker, network.Id);
+  return [];
+}
+
 /** Creates the cluster's network and volumes. @returns the folders of the nodes' volumes on the engine's machine */
 async function makeParts(
   docker: Docker,
@@ -116,7 +128,7 @@ async function makeParts(
     cluster,
     folder,
     local,
-    // A real agent only keeps its id at the same address.
+    // An upstream agent only keeps its id at the same address.
     movable: programs === undefined,
     fixed,
     known: known?.subnet,
@@ -151,12 +163,13 @@ async function ensureVolume(
   return volume.Mountpoint;
 }
 
-/** Only called for clusters with real programs. */
+/** Only clusters with upstream programs need an image set. */
 async function suitableFor(engine: Engine): Promise<ImageSetName> {
   const [{ arch }, info] = await Promise.all([engine.facts(), engine.info()]);
   return suitableSet({ arch, cgroups: cgroupsOf(info) });
 }
 
+/** Completes the ports that were reserved on the host machine with the nodes' addresses and folders in Docker. */
 function toSite(
   places: Site,
   subnet: Subnet,
@@ -185,7 +198,7 @@ function toSite(
     };
   });
   const current = upstreamResolvers(nodes.map(({ address }) => address));
-  // A change restarts the nodes, which is of no use while the machine is offline.
+  // While the machine is offline, the known resolvers stay, since a change would restart the nodes for nothing.
   const resolvers = current.length > 0 ? current : (known?.resolvers ?? []);
   return {
     ...places,
@@ -210,7 +223,7 @@ function remarkOn(subnet: Subnet, routes: readonly Subnet[]): string {
   return `${subnetRemark}${formatSubnet(subnet)}${hidden}.`;
 }
 
-/** A known site in the form in which its ports were reserved: as published on this machine. */
+/** Converts an allocation back to the form in which its ports were reserved: as published on the host machine. */
 function asPublished(site: Site): Site {
   return {
     ...site,

@@ -25,7 +25,7 @@ async function readJsonFile<T>(docker: Docker, container: string, path: string):
       return content === undefined ? undefined : (JSON.parse(content.toString('utf8')) as T);
     } catch (error) {
       const status = statusOf(error);
-      // It doesn't exist yet, or is being removed.
+      // The file doesn't exist yet, or the container is being removed.
       if (status === 404 || status === 409) return undefined;
       if (!isTorn(error)) throw error;
       if (tries === mostTries) return undefined;

@@ -8,9 +8,9 @@ import { unlessStatus } from './engine/errors.ts';
 import { runInside } from './exec.ts';
 
 /**
- * The container of a task, in which commands have the task's environment and file system; undefined for a task that is
- * a process on its node. Our agents label it; the real one names it `mesos-` and the container's id, which is the name
- * of the sandbox's folder.
+ * Finds the container of a task; undefined if the task is a process on its node. Embedded agents label the container.
+ * An upstream agent names it `mesos-` followed by the Mesos container id, which is also the name of the sandbox's
+ * folder.
  */
 export async function taskContainer(docker: Docker, { id, sandbox }: TaskPlace): Promise<string | undefined> {
   const labelled = await docker.listContainers({ filters: { label: [`${taskLabels.task}=${id}`] } });
@@ -20,8 +20,8 @@ export async function taskContainer(docker: Docker, { id, sandbox }: TaskPlace):
 }
 
 /**
- * The environment and the user of a task that is a process on its node; without them if a real agent runs it, which
- * keeps no record.
+ * Reads the environment and the user of a task that is a process on its node. It finds neither for the task of an
+ * upstream agent, which writes no task record.
  */
 export async function taskSurroundings(
   docker: Docker,

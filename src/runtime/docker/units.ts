@@ -80,7 +80,7 @@ export async function startUnit(units: Units, plan: ClusterPlan, unit: UnitPlan)
   }
 }
 
-/** Shared by all units of the node that start at the same time. */
+/** Starts the node's holder. Units of the node that start at the same time share one such start. */
 function startHolder({ engine, holders, ending }: Units, context: ContainerContext, node: NodePlan): Holder {
   const spec = holderContainer(context, node);
   const { name } = spec;
@@ -91,7 +91,7 @@ function startHolder({ engine, holders, ending }: Units, context: ContainerConte
     .with((docker) => startContainer(docker, spec, ending, { onMade }))
     .finally(() => {
       holders.delete(name);
-      // It existed, or couldn't be created, which `started` reports.
+      // If `onMade` wasn't called yet, the container existed or couldn't be created; `started` reports a failure.
       onMade();
     });
   started.catch(() => {});
@@ -100,7 +100,7 @@ function startHolder({ engine, holders, ending }: Units, context: ContainerConte
   return holder;
 }
 
-/** Shared by all agents that start at the same time. */
+/** Fills the volume with the unit's extra programs. Agents that start at the same time share that work. */
 async function bringProgramsOf({ engine, brought }: Units, plan: ClusterPlan, unit: UnitPlan): Promise<void> {
   const programs = unit.services[0]?.container?.programs;
   if (!programs) return;

@@ -117,7 +117,7 @@ function reportEnd({ ending, onEvent }: Watch, name: string, unit: UnitPlan, exi
   if (ending.has(name)) return;
   const reason = `its container ended with code ${exitCode ?? '?'}`;
   if (isHost(unit)) onEvent({ type: 'unit-exited', unit: unit.id, reason });
-  // The engine restarts real programs, which may exit because what they need isn't there yet.
+  // The engine restarts upstream programs, which may exit because their dependencies aren't ready yet.
   else
     for (const { component } of unit.services)
       onEvent({ type: 'service-exited', unit: unit.id, component, code: exitCode ?? 1, reason });
@@ -196,6 +196,6 @@ async function watchHost(
     });
     stream.resume();
   } catch {
-    // It isn't running. The engine reports when it starts, and the services themselves are asked too.
+    // The container isn't running. The engine reports its next start, and the services are probed anyway.
   }
 }

@@ -1,3 +1,5 @@
+// Claims keep clusters from choosing the same loopback addresses and ports, even while a cluster is stopped. Each claim
+// is a file in a folder that all users of the machine share.
 import { createHash, randomBytes } from 'node:crypto';
 import {
   chmodSync,
@@ -40,7 +42,7 @@ export interface Claim {
  */
 export const claimsFolder = '/tmp/devcluster-ports';
 
-/** Further names are ignored. */
+/** Any further files in the folder are ignored. */
 const mostFiles = 20_000;
 /** The realistic maximum for one user; all claims of a user with more are ignored. */
 const mostOfOneUser = { claims: 1000, ports: 6000 };
@@ -101,7 +103,7 @@ export function removeClaims(folder: string, cluster: string): void {
   }
 }
 
-/** 57d14b0 had a file for each cluster, named after its folder. */
+/** Release 57d14b0 had one claim file for each cluster, named by a hash of the cluster's folder. */
 function claimOfFirstRelease(cluster: string): string {
   return `${ownUid()}-${createHash('sha256').update(cluster).digest('hex').slice(0, 16)}.json`;
 }

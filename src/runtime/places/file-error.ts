@@ -30,6 +30,6 @@ export function removeIfEmpty(folder: string): void {
   try {
     rmdirSync(folder);
   } catch {
-    // Its content belongs to somebody.
+    // The folder isn't empty, or is gone already.
   }
 }

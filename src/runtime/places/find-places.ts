@@ -29,14 +29,14 @@ import {
 } from './port-problems.ts';
 
 export type Ports = Record<PortName, number>;
-/** The ports of a known site: one from an earlier release lacks those of newer components. */
+/** The ports of a stored allocation. One from an earlier release lacks the ports of newer components. */
 export type KnownPorts = Partial<Ports>;
 
 /** The addresses and ports of all nodes, in order. */
 export interface Places {
   nodes: { address: string; ports: Ports }[];
   remarks: string[];
-  /** What only this cluster may use. */
+  /** The loopback subnet or the port blocks that the cluster must claim. */
   claim: Place[];
 }
 
@@ -119,7 +119,7 @@ async function inBlocks(request: SiteRequest, address: string, taken: Taken, rem
       if (problem) throw portTaken(name, problem, taken);
       first.ports[name] = request.ports[name]!;
     }
-    // The others are the first node's alone in every cluster.
+    // Ports at localhost are fixed only for the first node in every cluster, so they need no warning.
     const expected = fixed.filter(isAtNode);
     if (expected.length > 0 && nodes.length > 1)
       remarks.push(
@@ -162,7 +162,7 @@ export async function nextBlock(
   });
 }
 
-/** Peers need a certain address: for "all addresses" it is the first that others can reach. */
+/** Peers need a specific address, so 0.0.0.0 is replaced by this machine's first external address. */
 function ownAddress(publish: string): string {
   if (publish !== '0.0.0.0') return publish;
   const all = Object.values(networkInterfaces()).flatMap((list) => list ?? []);

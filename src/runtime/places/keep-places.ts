@@ -26,8 +26,61 @@ export async function keepPlaces(
   taken: Taken,
   { isRunning, standard }: { isRunning: (node: string) => Promise<boolean>; standard: Ports },
 ): Promise<Places> {
-  const first = known.nodes[0];
-  const had: KnownPorts = first?.ports ?? {};
+  assertSameFixedPorts(request, known);
+  const [first] = known.nodes;
+  const usesBlocks = sharesOneAddress(known.nodes);
+  const added = await findNewPorts(known, request, { standard, taken, blockOf: usesBlocks ? blockOf : undefined });
+  const candidates = blocksBeside(request.cluster, taken);
+  const occupied = [...portsOf(withoutOthersClaims(taken).claims), ...(usesBlocks ? known.nodes.map(blockOf) : [])];
+  const usedAddresses = new Set(known.nodes.map((node) => node.address));
+
+  const keepNode = async (node: NodeSite, needed: readonly PortName[]): Promise<ClaimedNode> => {
+    const { name, address, ports } = node;
+    const keptPorts = needed.filter((port) => port in ports);
+    if (!(await isRunning(name))) await checkStillFree(node, keptPorts, taken);
+    const claim = usesBlocks ? blockOf(node) : subnetIn(address);
+    return { address, ports: { ...ports, ...added.ports.get(name) }, claim };
+  };
+  const addNodeInBlock = async (needed: readonly PortName[]): Promise<ClaimedNode> => {
+    const address = first?.address ?? '127.0.0.1';
+    const { block, ports } = await nextBlock(needed, address, candidates, occupied);
+    occupied.push(block);
+    return { address, ports, claim: block };
+  };
+  const addNodeBeside = async (sibling: NodeSite, needed: readonly PortName[]): Promise<ClaimedNode> => {
+    const address = besides(sibling.address, usedAddresses);
+    usedAddresses.add(address);
+    for (const port of needed.filter(isAtNode)) {
+      const problem = unlessPrivileged(await firstProblem([address], sibling.ports[port], port), taken);
+      if (problem) throw portTaken(port, problem, taken);
+    }
+    return { address, ports: { ...sibling.ports, ...added.ports.get(sibling.name) }, claim: subnetIn(address) };
+  };
+
+  const nodes: ClaimedNode[] = [];
+  for (const node of request.nodes) {
+    const needed = portNamesOf(node, request);
+    const existing = known.nodes.find(({ name }) => name === node.name);
+    if (existing) nodes.push(await keepNode(existing, needed));
+    else if (usesBlocks || !first) nodes.push(await addNodeInBlock(needed));
+    else nodes.push(await addNodeBeside(first, needed));
+  }
+  return {
+    nodes: nodes.map(({ address, ports }) => ({ address, ports })),
+    remarks: [...known.remarks, ...added.remarks],
+    claim: nodes.map(({ claim }) => claim),
+  };
+}
+
+interface ClaimedNode {
+  address: string;
+  ports: Ports;
+  claim: Places['claim'][number];
+}
+
+/** @throws DevclusterError conflict if the configuration sets a port to another number than the cluster has */
+function assertSameFixedPorts(request: SiteRequest, known: Site): void {
+  const had: KnownPorts = known.nodes[0]?.ports ?? {};
   for (const name of portNames)
     if (request.ports[name] !== undefined && had[name] !== undefined && request.ports[name] !== had[name])
       throw new DevclusterError(
@@ -38,51 +91,14 @@ export async function keepPlaces(
           hint: adaptCommands`Set it to ${had[name]} again, or leave it out. 'devcluster down --keep-data' and 'devcluster up' use the new port, and keep the cluster's data.`,
         },
       );
-  const shares =
-    first !== undefined &&
-    known.nodes.every((node) => node.address === first.address) &&
-    // One node alone shares its address with nobody, so the address has to tell.
-    (known.nodes.length > 1 || isInBlock(first));
-  const added = await findNewPorts(known, request, {
-    standard,
-    taken,
-    blockOf: shares ? blockOf : undefined,
-  });
-  const nodes: Places['nodes'] = [];
-  const claim: Places['claim'] = [];
-  const candidates = blocksBeside(request.cluster, taken);
-  const occupied = [...portsOf(withoutOthersClaims(taken).claims), ...(shares ? known.nodes.map(blockOf) : [])];
-  const used = new Set(known.nodes.map((node) => node.address));
-  for (const node of request.nodes) {
-    const { name } = node;
-    const needed = portNamesOf(node, request);
-    const site = known.nodes.find((node) => node.name === name);
-    if (site) {
-      if (!(await isRunning(name)))
-        await checkStillFree(
-          site,
-          needed.filter((port) => port in site.ports),
-          taken,
-        );
-      claim.push(shares ? blockOf(site) : subnetIn(site.address));
-      nodes.push({ address: site.address, ports: { ...site.ports, ...added.ports.get(name) } });
-    } else if (shares || !first) {
-      const place = await nextBlock(needed, first?.address ?? '127.0.0.1', candidates, occupied);
-      occupied.push(place.block);
-      claim.push(place.block);
-      nodes.push({ address: first?.address ?? '127.0.0.1', ports: place.ports });
-    } else {
-      const address = besides(first.address, used);
-      used.add(address);
-      for (const port of needed.filter(isAtNode)) {
-        const problem = unlessPrivileged(await firstProblem([address], first.ports[port], port), taken);
-        if (problem) throw portTaken(port, problem, taken);
-      }
-      claim.push(subnetIn(address));
-      nodes.push({ address, ports: { ...first.ports, ...added.ports.get(first.name) } });
-    }
-  }
-  return { nodes, remarks: [...known.remarks, ...added.remarks], claim };
+}
+
+/** Whether the nodes have blocks of ports at one address, instead of a loopback address each. */
+function sharesOneAddress(nodes: readonly NodeSite[]): boolean {
+  const [first] = nodes;
+  if (!first || nodes.some(({ address }) => address !== first.address)) return false;
+  // For a single node, only the kind of address shows which scheme the cluster uses.
+  return nodes.length > 1 || isInBlock(first);
 }
 
 function isInBlock(site: NodeSite): boolean {
@@ -95,7 +111,7 @@ function besides(address: string, used: ReadonlySet<string>): string {
   throw new DevclusterError('missing', 'NO_ADDRESS_LEFT', `There is no address left in ${subnet}.0/24`);
 }
 
-/** Checks before a node's host is restarted that nobody has taken its address or ports in the meantime. */
+/** Checks, before a node is started again, that nobody has taken its address or ports in the meantime. */
 async function checkStillFree(site: NodeSite, needed: readonly PortName[], taken: Taken): Promise<void> {
   const rival = withoutOthersClaims(taken).claims.find(({ place }) => place === subnetIn(site.address));
   if (rival)

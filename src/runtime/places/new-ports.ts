@@ -6,7 +6,7 @@ import { isAtNode, portInBlock, portNamesOf } from './places.ts';
 import { firstProblem, portTaken, shifted, shiftRemark, type Taken, unlessPrivileged } from './port-problems.ts';
 
 export interface NewPorts {
-  /** By the names of the nodes. */
+  /** The new ports, by node name. */
   ports: Map<string, KnownPorts>;
   remarks: string[];
 }
@@ -71,7 +71,7 @@ async function sharedPort(
   return { port, remark: shiftRemark(name, problem, port, taken) };
 }
 
-/** A port in the block of a node that shares its address with others; any that is free if its usual place isn't. */
+/** Finds a port in the block of a node that shares its address: the usual one, or else any that is free. */
 async function portAt(
   name: PortName,
   { address, ports }: NodeSite,

@@ -11,10 +11,12 @@ import {
 import type { SiteRequest } from '../types.ts';
 
 /**
- * The pure part of finding places: which addresses, blocks of ports and task ports a cluster tries, in which order.
+ * The pure part of allocation: which addresses, blocks of ports and task ports a cluster tries, in which order.
  *
- * Ports are divided for the whole machine. Below 10000: the standard ports. 10000 to 19999: standard ports that had to
- * move, and blocks of ports for nodes that share an address. From 20000 to the system's ephemeral ports: tasks.
+ * Ports are divided for the whole machine:
+ * - below 10000: the standard ports
+ * - 10000 to 19999: standard ports that had to move, and blocks of ports for nodes that share an address
+ * - from 20000 to the system's ephemeral ports: tasks
  */
 
 /** How many subnets to try. */
@@ -46,7 +48,10 @@ export const blockSize = 100;
 const firstBlock = 11_000;
 const lastBlock = 19_900;
 
-/** Within a block a port keeps its last two digits, or its first two if another has these: 8080 is 11380 in 11300. */
+/**
+ * A port's offset in a block is the last two digits of its standard number, so 8080 becomes 11380 in the block 11300.
+ * If another port has that offset already, the first two digits are used.
+ */
 const placeInBlock = new Map<PortName, number>();
 for (const name of portNames) {
   const [first, last] = [Math.trunc(standardPorts[name] / 100), standardPorts[name] % 100];
@@ -73,7 +78,7 @@ export function taskPortSpaces(ephemeral: PortRange): PortRange[] {
   return [below, above, within].filter((space) => space.begin <= space.end);
 }
 
-/** The ranges, beginning inside the first one at a point that depends on the key, so that clusters seldom collide. */
+/** Makes a search begin inside the first range, at a point that depends on the key, so that clusters seldom collide. */
 export function beginningAt(key: string, spaces: readonly PortRange[]): PortRange[] {
   const part = createHash('sha256').update(key).digest().readUInt16BE(0) / 0x10000;
   const latter = spaces.slice(0, 1).map(({ begin, end }) => ({ begin: begin + Math.floor((end - begin) * part), end }));
@@ -100,7 +105,7 @@ export function findPortRange(count: number, spaces: readonly PortRange[], taken
 
 export const overlaps = (a: PortRange, b: PortRange): boolean => a.begin <= b.end && b.begin <= a.end;
 
-/** Whether the port is opened on the laptop at the node's own address. */
+/** Whether the host machine opens the port at the node's own address, and not at 127.0.0.1. */
 export const isAtNode = (name: PortName): boolean => !portTable[name].localhost;
 
 /** The ports that a node needs. */

@@ -1,3 +1,4 @@
+// Tests whether ports are free, finds substitutes for taken ones, and describes who holds them.
 import { randomInt } from 'node:crypto';
 import { type PortName, portTable } from '../../protocols/components.ts';
 import { DevclusterError } from '../../support/errors.ts';
@@ -14,7 +15,7 @@ export interface Taken {
   privileged?: boolean | undefined;
 }
 
-/** The same, ignoring the claims of other users. */
+/** Drops the claims of other users. */
 export function withoutOthersClaims(taken: Taken): Taken {
   return { ...taken, claims: taken.claims.filter(({ cluster }) => cluster !== undefined) };
 }
@@ -70,7 +71,7 @@ export async function shifted(
   );
 }
 
-/** The reason in words, to follow the port. */
+/** Describes the problem as the end of a sentence that begins with the port. */
 export function describeProblem(problem: Problem, taken: Taken): string {
   if (problem.code === 'EACCES') return "needs permissions that this user doesn't have";
   if (problem.code === 'EADDRINUSE') return `is in use by ${ownerOf(problem, taken)}`;

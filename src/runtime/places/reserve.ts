@@ -44,7 +44,7 @@ export interface ReserveOptions {
   privileged?: boolean | undefined;
 }
 
-/** After this many collisions with others, a cluster stays where it is. */
+/** After this many collisions with other clusters, a cluster keeps what it has claimed. */
 const mostMoves = 8;
 
 /**
@@ -74,7 +74,7 @@ export async function reserveSite(
       const wanted = move === 0 ? request : { ...request, cluster: key };
       const { site, claimed, seen } = await findSite(wanted, known, shared, key, options);
       if (known || move === mostMoves) return site;
-      // Earlier claims were avoided, unless there was no room left.
+      // Only claims that appeared during the search count. The search has avoided earlier ones wherever it could.
       const before = new Set(seen.map(({ place }) => JSON.stringify(place)));
       const others = readClaims(shared, folder).filter(({ place }) => !before.has(JSON.stringify(place)));
       if (!others.some((other) => claimed.some((place) => clash(place, other.place)))) return site;
@@ -106,7 +106,7 @@ async function findSite(
     : await findPlaces(request, taken, standard);
   const servicePorts = new Set(places.nodes.flatMap(({ ports }) => Object.values(ports)));
   const ephemeral = options.ephemeralPorts ?? ephemeralPorts();
-  const localPorts = findLocalPorts(request, known, taken, servicePorts, ephemeral, key);
+  const localPorts = findLocalPorts(request, known, { taken, servicePorts, ephemeral, key });
   for (const [i, { name }] of request.nodes.entries())
     if ((known?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name) && !(await options.isRunning(name)))
       refuseRivals(name, localPorts[i]!, taken);
@@ -135,7 +135,9 @@ export function releaseSite(paths: ClusterPaths, folder = claimsFolder): void {
   removeClaims(folder, paths.folder);
 }
 
-/** The files with a cluster's claims; renewing their times keeps them from being tidied away. */
+/**
+ * Lists the files with a cluster's claims. Node hosts touch them regularly, so that cleaners of /tmp leave them alone.
+ */
 export function claimFilesOf(paths: ClusterPaths, folder = claimsFolder): string[] {
   return claimPaths(folder, paths.folder);
 }

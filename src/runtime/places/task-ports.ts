@@ -16,8 +16,17 @@ export interface LocalPorts {
   taskPorts: PortRange;
   /** The console's port for names that end in .localhost. */
   names: number;
-  /** The load balancer's port for such names. The site of a cluster that never had a balancer has 0 instead. */
+  /** The load balancer's port for such names. The allocation of a cluster that never had a balancer stores 0. */
   balancer?: number | undefined;
+}
+
+interface LocalPortSearch {
+  taken: Taken;
+  /** The ports of the cluster's own services. */
+  servicePorts: ReadonlySet<number>;
+  ephemeral: PortRange;
+  /** Any text; its hash decides where the search begins. */
+  key: string;
 }
 
 /** Adds the node's ports at 127.0.0.1 to its others. */
@@ -40,18 +49,14 @@ export function localClaims({ taskPorts, names, balancer }: LocalPorts): PortRan
 }
 
 /**
- * The ports at 127.0.0.1 for each node; an existing one keeps its own. Ranges overlap neither with each other nor with ports
- * that others use. Only when nothing else is left may they contain ports that other users have claimed, or at last
- * listen on: a task that gets such a port fails and is started again with another.
- * @param key decides where the search begins
+ * Finds each node's ports at 127.0.0.1; an existing node keeps its own. The ranges overlap neither each other nor ports
+ * that others use. If nothing else is left, they may contain ports that other users have claimed, and as a last resort
+ * ports that other users listen on. A task that gets such a port fails, and is started again with another.
  */
 export function findLocalPorts(
   request: SiteRequest,
   known: Site | undefined,
-  taken: Taken,
-  servicePorts: ReadonlySet<number>,
-  ephemeral: PortRange,
-  key: string,
+  { taken, servicePorts, ephemeral, key }: LocalPortSearch,
 ): LocalPorts[] {
   const spaces = beginningAt(key, taskPortSpaces(ephemeral));
   const own = withoutOthersClaims(taken);

@@ -15,7 +15,7 @@ export function accessTo(unit: UnitPlan, { nodesDir }: ClusterPaths): Access {
   return unit.shared || !tellsOwners() ? { to: 'everybody' } : { to: 'owner', nodesDir };
 }
 
-/** Sentences about who can use a cluster that isn't shared, if not simply its owner. */
+/** Lists sentences about who else can use a cluster that isn't shared; none if only its owner can. */
 export function accessNotesOf({ nodes }: ClusterPlan): string[] {
   if (tellsOwners() && isMadeBySudo()) return [rootsOwn];
   if (!othersHaveLogins()) return [];

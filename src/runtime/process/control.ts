@@ -30,7 +30,7 @@ export async function ensureSocket(record: HostRecord): Promise<boolean> {
 }
 
 /**
- * Sends a request to a node's host; to the next one, if it crashes meanwhile.
+ * Sends a request to a node's host. If that host crashes meanwhile, the request goes to its successor.
  * @throws DevclusterError conflict: it isn't running; missing: it has no socket; unexpected: it doesn't answer or refuses
  */
 export async function requestHost<T>(

@@ -41,8 +41,8 @@ export async function execOnNode(
 }
 
 /**
- * The surroundings of a task: its sandbox, its file system, its user, and the environment that it was started with, with
- * this terminal's TERM.
+ * Builds the options that run a command as the task runs: in its sandbox and file system, as its user, and with its
+ * environment plus this terminal's TERM. `within` is the command prefix that enters the task's file system.
  * @throws DevclusterError notFound when the task has ended, missing if the environment can't be read
  */
 async function placeOf({ id, sandbox }: TaskPlace) {

@@ -1,7 +1,10 @@
 import type { ProcessIdentity } from '../../support/process.ts';
 import type { HostExit } from './hosts.ts';
 
-/** Ends of hosts that this process started: reported at once, with details that only a parent gets. */
+/**
+ * Records the exits of node hosts that this process started. Only a parent learns of an exit at once, and gets its
+ * code.
+ */
 export interface HostExits {
   find(identity: ProcessIdentity): HostExit | undefined;
   /** Calls the listener at each end or start of a host. @returns a function that removes it */

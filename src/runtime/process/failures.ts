@@ -11,7 +11,7 @@ import { lastLines } from './log-files.ts';
 /** V8 prints a stack trace after a fatal error. */
 const readLines = 60;
 
-/** Why hosts have ended, by their pid files and logs. */
+/** Finds out from their pid files and logs why node hosts have exited. */
 export async function inspectFailures(cluster: ClusterPaths, plan: ClusterPlan): Promise<UnitFailure[]> {
   const found = await Promise.all(
     plan.nodes.map(async ({ name }): Promise<UnitFailure[]> => {

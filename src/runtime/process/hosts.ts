@@ -1,3 +1,5 @@
+// Finds and starts node hosts. A node host is the detached process that runs all services of one node; its pid file
+// says whether it runs.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, lstatSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -33,7 +35,7 @@ export interface HostExit extends ProcessIdentity {
   signal: NodeJS.Signals | null;
 }
 
-/** Our own variables that a host may get. Its services get none of them; others could contain secrets. */
+/** The variables that a node host inherits; others could contain secrets. The host's services get none of them. */
 const passedOn = [
   'PATH',
   'HOME',
@@ -59,7 +61,7 @@ export function hostState(paths: NodePaths): HostState {
   if (!record) return { state: 'failed' };
   const state = stateOf(record);
   if (state !== undefined) return { state: state === 'T' ? 'paused' : 'running', record };
-  // A host that crashes names the next one before it ends, which may have been after the file was read.
+  // A crashing host writes its successor into the pid file before it exits, which may have happened after the read.
   const isReplaced = valueOr(() => readFileSync(paths.pidFile, 'utf8'), undefined) !== text;
   return isReplaced ? hostState(paths) : { state: 'failed', record };
 }

@@ -31,7 +31,7 @@ export interface ProcessRuntimeOptions {
   paths?: StatePaths;
   /** The bundled node host. */
   hostScript?: string;
-  /** PATH, JAVA_HOME and ZOOKEEPER_HOME determine where real programs are found. Default: this process's own. */
+  /** PATH, JAVA_HOME and ZOOKEEPER_HOME determine where upstream programs are found. Default: this process's own. */
   env?: Readonly<Record<string, string | undefined>>;
   nodeBinary?: string;
   samplesDir?: string;
@@ -88,7 +88,7 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
   };
 }
 
-/** @throws DevclusterError missing: a real program isn't installed */
+/** @throws DevclusterError missing: an upstream program isn't installed */
 async function reserve(
   paths: StatePaths,
   nodeBinary: string,

@@ -12,7 +12,7 @@ import { readPartitions } from './partitions.ts';
 
 const statusTimeoutMs = 2_000;
 
-/** The state of the plan's units, by the system and the node hosts. */
+/** Gets the state of the plan's units from the operating system and the node hosts. */
 export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Promise<UnitStatus[]> {
   const partitioned = await readPartitions(cluster.partitionsFile);
   return Promise.all(
@@ -36,7 +36,10 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
   );
 }
 
-/** What a host has lost. Without its socket, only its unit file shows whether it can work with hosts of this version. */
+/**
+ * Checks whether a host has lost its socket or its installation. Without the socket, only the unit file shows whether
+ * the host can work with hosts of this version.
+ */
 async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
   if (await ensureSocket(record))
     return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
@@ -44,7 +47,7 @@ async function defectsOf(own: NodePaths, record: HostRecord): Promise<Pick<UnitS
   return { defect: 'no-control-socket', other };
 }
 
-/** If a host doesn't answer, none of its services is known to have stopped. */
+/** If a host doesn't respond, none of its services is known to have stopped. */
 async function askHost(record: HostRecord): Promise<Pick<UnitStatus, 'stoppedServices' | 'lostMs' | 'other'>> {
   try {
     const status = await createControlClient(record.controlSocket, statusTimeoutMs).status();

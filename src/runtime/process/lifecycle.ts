@@ -17,7 +17,7 @@ import { findHost, hostState } from './hosts.ts';
 import { destinationsCut, readPartitions, writePartitions } from './partitions.ts';
 import { awaitEnd, findNodeProcesses, findTasks, killAll, signalAll } from './processes.ts';
 
-/** A host that doesn't answer for this long is killed. */
+/** A host that doesn't respond for this long is killed. */
 const stopTimeoutMs = 10_000;
 /** Many timers may become due on the way. */
 const advanceTimeoutMs = 60_000;
@@ -26,7 +26,7 @@ const namesOf = (plan: ClusterPlan, node: NodePlan) => ({ cluster: plan.name, no
 
 /** @param taskGraceMs the time between SIGTERM and SIGKILL for tasks */
 export async function stopNode(own: NodePaths, taskGraceMs: number): Promise<void> {
-  // The agent first, or else its whole host: it would report the end of its tasks as failures.
+  // The agent stops first, or else its whole host, since the agent would report the end of its tasks as failures.
   if (!(await stopAgent(own))) await endHost(own);
   await noteStop(join(own.dataDir, 'mesos-agent'));
   await endTasks([own.dataDir], taskGraceMs);
@@ -58,7 +58,10 @@ export async function endHost(own: NodePaths): Promise<void> {
   });
 }
 
-/** Ends a node's host, and the next one if it has crashed at that moment. @returns the last that was running */
+/**
+ * Ends a node's host, and its successor too if the host has crashed at that moment.
+ * @returns the last host that was running
+ */
 async function endEachHost(
   own: NodePaths,
   end: (host: HostRecord, state: 'running' | 'paused') => Promise<void>,
@@ -97,7 +100,7 @@ export async function resumeNode(own: NodePaths, plan: ClusterPlan, node: NodePl
   else await runningHost(own, namesOf(plan, node));
 }
 
-/** Resumes tasks first, so that the host's health checks find them answering. */
+/** Resumes tasks first, so that they pass the host's next health checks. */
 async function resumeHost(record: HostRecord, paths: NodePaths): Promise<void> {
   signalAll(await findNodeProcesses(paths, record), 'SIGCONT');
   signalProcess(record, 'SIGCONT');
@@ -143,14 +146,17 @@ export async function partitionNode(
   );
 }
 
-/** Checked before a change that all hosts have to make. @throws DevclusterError missing */
+/**
+ * Checks that a running host can be controlled, before a change that all hosts have to make.
+ * @throws DevclusterError missing
+ */
 async function requireSocket(own: NodePaths, node: string): Promise<void> {
   const { state, record } = await findHost(own);
   if ((state !== 'running' && state !== 'paused') || record.starting) return;
   if (!(await ensureSocket(record))) throw socketMissing(node, record);
 }
 
-/** Embedded servers can refuse connections themselves; real programs can't. */
+/** A partition relies on the embedded servers rejecting connections themselves, which upstream programs can't do. */
 function refuseToCutPrograms(node: NodePlan): void {
   const real = servicesOf(node).find(({ engine }) => engine !== 'embedded');
   if (real)

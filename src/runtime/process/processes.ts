@@ -1,17 +1,21 @@
+// Finds and ends the processes of nodes and tasks. They are recognised by variables in their environment, so they are
+// found even after their parent has ended.
+
 import { realpathSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { clusterNamePattern } from '../../config/names.ts';
 import { findTaskRecords } from '../../protocols/mesos/task-processes.ts';
 import { sandboxVariable, taskRecordFile } from '../../protocols/mesos/task-record.ts';
+import { createBackoff } from '../../support/backoff.ts';
 import { systemCode, valueOr } from '../../support/errors.ts';
 import { isAlive, type ProcessIdentity, signalPid } from '../../support/process.ts';
 import { type Leader, listProcesses, membersOf, type TaggedProcess } from '../../support/process-tree.ts';
 import { sleep } from '../../support/retry.ts';
 
 /**
- * The variable that every node's host, and every real program that it runs, has: the node's folder, with a slash at its
- * end. Tasks don't inherit it.
+ * This variable marks every node host, and every upstream program that a host runs. Its value is the node's folder,
+ * with a trailing slash. Tasks don't inherit it.
  */
 export const hostVariable = 'DEVCLUSTER_NODE_FOLDER';
 
@@ -24,8 +28,9 @@ export async function findTasks(dataDirs: readonly string[]): Promise<TaggedProc
 }
 
 /**
- * The running processes of a node except its host: all of its tasks, and the real programs that the host started.
- * @param host to be excluded; an unknown one is found like the others
+ * Finds the running processes of a node except its host: all of its tasks, and the upstream programs that the host
+ * started.
+ * @param host the process to exclude; without it, the host is returned like the others
  */
 export async function findNodeProcesses(
   node: { folder: string; dataDir: string },
@@ -40,7 +45,7 @@ export async function findNodeProcesses(
   return notOurselves(membersOf(table, { leaders, tagged })).filter(({ pid }) => pid !== host?.pid);
 }
 
-/** The real programs of a node's host with their descendants, and the host if it is running. */
+/** Finds the upstream programs of a node's host with their descendants, and the host itself if it is running. */
 export async function findNodePrograms(nodeFolder: string): Promise<TaggedProcess[]> {
   const own = prefixesOf(nodeFolder);
   return notOurselves(membersOf(await listProcesses(hostVariable), { tagged: (tag) => own.includes(tag) }));
@@ -75,8 +80,8 @@ function prefixesOf(folder: string): string[] {
 }
 
 /**
- * Finds tasks by the records in their sandboxes, for processes whose environment can't be read. On macOS those are so
- * common that ended tasks count too: others may be left in their groups.
+ * Finds tasks by the records in their sandboxes, for processes whose environment can't be read. That is so common on
+ * macOS that ended tasks count there too, since other processes may be left in their process groups.
  */
 export async function recordedTasks(dataDirs: readonly string[]): Promise<Leader[]> {
   const found = await Promise.all(
@@ -123,10 +128,11 @@ export function signalAll(processes: readonly ProcessIdentity[], signal: NodeJS.
 export async function awaitEnd<P extends ProcessIdentity>(processes: readonly P[], timeoutMs: number): Promise<P[]> {
   const deadline = performance.now() + timeoutMs;
   // Only a parent is notified of a process's end, so poll: often at first, since most end at once.
-  for (let waitMs = 1; ; waitMs = Math.min(waitMs * 2, 25)) {
+  const backoff = createBackoff({ firstMs: 1, maxMs: 25 });
+  for (;;) {
     const left = processes.filter(isAlive);
     if (left.length === 0 || performance.now() >= deadline) return left;
-    await sleep(waitMs);
+    await sleep(backoff.next());
   }
 }
 

@@ -7,15 +7,15 @@ import type { ProgramRequest } from '../types.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Components whose real programs can also run as local processes. */
+/** The components whose upstream programs can also run as local processes. */
 export const localPrograms: readonly Component[] = ['zookeeper'];
 
 /** Debian and its derivatives install the jars of all packages here. */
 export const systemJars = '/usr/share/java';
 
 /**
- * Finds the real programs that can run as local processes: ZooKeeper. A cluster keeps using the same installation for
- * as long as it exists.
+ * Finds the installations of upstream programs that run as local processes, which today is only ZooKeeper. A cluster
+ * keeps using the same installation for as long as that exists.
  * @param env `java` is found by JAVA_HOME or PATH, an unpacked release of ZooKeeper by ZOOKEEPER_HOME
  * @returns undefined if none is requested
  * @throws DevclusterError missing, naming what isn't installed
@@ -38,7 +38,7 @@ export function findPrograms(
   );
 }
 
-/** The error for a real program that can't run as a process, with an alternative. */
+/** Creates the error for an upstream program that can't run as a local process. */
 export function notAsProcess(component: Component): DevclusterError {
   return new DevclusterError('missing', 'NEEDS_DOCKER', `The upstream ${component} can't run as a local process`, {
     hint: "Use '--engine embedded'. With the runtime 'process', only ZooKeeper can be the upstream program.",

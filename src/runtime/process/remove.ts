@@ -22,7 +22,7 @@ export async function removeCluster(
 ): Promise<void> {
   const nodes = nodeNames(paths).map((name) => paths.node(name));
   const records = nodes.flatMap((node) => hostState(node).record ?? []);
-  // Hosts first, all at once, so that none restarts what another loses.
+  // All hosts are killed first and at once, so that none restarts what another loses.
   for (const record of records) signalProcess(record, 'SIGKILL');
   const left = await killAll(
     async (round) => {
@@ -77,6 +77,6 @@ async function removeButData(node: NodePaths): Promise<void> {
   try {
     rmdirSync(node.folder);
   } catch {
-    // It contains the data.
+    // The folder still contains the data.
   }
 }

@@ -64,7 +64,9 @@ function hostedService(service: ServicePlan, { published }: NodeSite, nodeFolder
   };
 }
 
-/** If a host was killed by others, its programs are still running and using the ports that the next ones need. */
+/**
+ * If a host was killed from outside, its upstream programs still run, and hold the ports that their successors need.
+ */
 export async function endLeftPrograms(nodes: readonly NodePaths[]): Promise<void> {
   for (const node of nodes) {
     const { state } = await findHost(node);

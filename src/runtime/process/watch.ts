@@ -1,11 +1,12 @@
 import { type FSWatcher, watch } from 'node:fs';
 import { createControlClient } from '../../protocols/control.ts';
+import { createBackoff } from '../../support/backoff.ts';
 import { isAlive, type ProcessIdentity } from '../../support/process.ts';
 import { createScope } from '../../support/scope.ts';
 import type { NodePaths } from '../paths.ts';
 import type { UnitEvent } from '../types.ts';
 import type { HostExits } from './exits.ts';
-import { hostState } from './hosts.ts';
+import { type HostExit, hostState } from './hosts.ts';
 import { lastLines } from './log-files.ts';
 
 /**
@@ -22,11 +23,12 @@ export async function watchUnit(
   const before = hostState(paths);
   /** The hosts whose end was reported already. */
   const ended = new Set(before.state === 'failed' && before.record ? [keyOf(before.record)] : []);
-  for (let idleMs = 5; !signal.aborted; ) {
+  const backoff = createBackoff({ firstMs: 5, maxMs: 250 });
+  while (!signal.aborted) {
     const { record } = hostState(paths);
     if (!record || ended.has(keyOf(record))) {
       await change(paths.folder, exits, 500, signal);
-      idleMs = 5;
+      backoff.reset();
       continue;
     }
     const connected = await createControlClient(record.controlSocket)
@@ -38,7 +40,7 @@ export async function watchUnit(
         () => false,
       );
     if (signal.aborted) return;
-    if (connected) idleMs = 5;
+    if (connected) backoff.reset();
     // A killed process still exists for a moment after its sockets are closed.
     if (await endsSoon(record, connected ? 50 : 0)) {
       ended.add(keyOf(record));
@@ -46,8 +48,7 @@ export async function watchUnit(
       if (hostState(paths).state === 'running') continue;
       onEvent({ type: 'unit-exited', unit, reason: await reasonOf(record, paths, exits) });
     } else {
-      await change(paths.folder, exits, idleMs, signal);
-      idleMs = Math.min(idleMs * 2, 250);
+      await change(paths.folder, exits, backoff.next(), signal);
     }
   }
 }
@@ -67,15 +68,16 @@ async function reasonOf(identity: ProcessIdentity, paths: NodePaths, exits: Host
   // The parent is notified by a signal, a moment after others can see the end.
   if (!exits.find(identity)) await new Promise((resolve) => setTimeout(resolve, 5));
   const exit = exits.find(identity);
-  const how = exit?.signal
-    ? `was ended by ${exit.signal}`
-    : exit && exit.code !== null
-      ? `ended with code ${exit.code}`
-      : 'ended';
+  const how = describeExit(exit);
   const lines = await lastLines(paths.logsDir, 'host', 5);
   const details =
     lines.length > 0 ? `; the last lines of its log:\n${lines.map((line) => `  ${line}`).join('\n')}` : '';
   return `the node's process (${identity.pid}) ${how}${details}`;
+}
+
+function describeExit(exit: HostExit | undefined): string {
+  if (exit?.signal) return `was ended by ${exit.signal}`;
+  return exit && exit.code !== null ? `ended with code ${exit.code}` : 'ended';
 }
 
 /**

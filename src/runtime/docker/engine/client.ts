@@ -7,7 +7,7 @@ import { DevclusterError } from '../../../support/errors.ts';
 import { describeEndpoint, type EngineEndpoint, type EngineTls } from './endpoint.ts';
 import { engineError, engineMessage, statusOf } from './errors.ts';
 
-/** Facts about an engine. */
+/** The version and platform of a Docker engine, from `GET /version`. */
 export interface EngineFacts {
   version: string;
   apiVersion: string;
@@ -23,8 +23,8 @@ export interface EngineFacts {
 const oldestApi = [1, 41] as const;
 
 /**
- * Reads the facts about an engine.
- * @throws DevclusterError missing: it doesn't answer, access is denied, or it is too old
+ * Fetches an engine's version and platform.
+ * @throws DevclusterError missing if the engine doesn't respond, denies access, or is too old
  */
 export async function askEngine(endpoint: EngineEndpoint, timeoutMs: number, agent?: Agent): Promise<EngineFacts> {
   let version: Partial<Docker.DockerVersion>;
@@ -68,13 +68,16 @@ function refuseUnfit({ version, apiVersion, os }: EngineFacts): void {
     });
 }
 
-/** The connections of a client, which are closed together; otherwise as Node.js keeps them by default. */
+/**
+ * Creates the HTTP agent of one client, so that its connections can be closed together. The options are Node.js'
+ * defaults.
+ */
 export function connectionsTo(endpoint: EngineEndpoint): Agent {
   const options = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const;
   const tls = endpoint.kind === 'unix' ? undefined : endpoint.tls;
   const agent = tls ? new TlsAgent({ ...options, ...tlsOptions(tls) }) : new Agent(options);
   return Object.assign(agent, {
-    // dockerode formats every request for debugging with everything that it refers to, even if nobody reads that: a
+    // dockerode formats every request for its debug log, including the agent, even if that log is off. This took a
     // quarter of a command's CPU time.
     [inspect.custom]: () => 'Agent',
     ...(endpoint.kind === 'tcp' ? { createConnection: connectTo(agent as Connecting, endpoint) } : {}),
@@ -111,7 +114,10 @@ export async function loadClient(
   return withoutDockerHost(() => new Client(settingsFor(endpoint, agent, timeoutMs) as never));
 }
 
-/** The client reads this variable whatever it is told, and fails with values that the docker command accepts. */
+/**
+ * Hides DOCKER_HOST from dockerode, which reads it regardless of its options, and fails on values that the `docker`
+ * command accepts.
+ */
 function withoutDockerHost<T>(make: () => T): T {
   const { DOCKER_HOST: host } = process.env;
   delete process.env.DOCKER_HOST;
@@ -123,8 +129,8 @@ function withoutDockerHost<T>(make: () => T): T {
 }
 
 /**
- * All settings, since the client would take missing ones from the environment. It always gets a socket: it parses hosts
- * by a function of Node.js that prints a warning from version 24 on.
+ * Returns all of dockerode's settings, since it would take missing ones from the environment. They always name a
+ * socket, even for TCP, because dockerode parses hosts with a function that prints a warning from Node.js 24 on.
  */
 function settingsFor(endpoint: EngineEndpoint, agent: Agent, timeoutMs: number | undefined): object {
   const common = { pathPrefix: '/', headers: {}, host: undefined, timeout: timeoutMs, sshOptions: {}, agent };
@@ -135,8 +141,8 @@ function settingsFor(endpoint: EngineEndpoint, agent: Agent, timeoutMs: number |
 }
 
 /**
- * Creates a container. By itself the client sends all options in the address, too, which proxies refuse when it is long
- * and write to their logs. Docker reads only the name and the platform there.
+ * Creates a container. By default dockerode also puts all options into the URL, which proxies log, and reject if it is
+ * long. Docker only reads the name and the platform from the URL.
  */
 export function createContainer(
   docker: Docker,

@@ -18,8 +18,9 @@ export function dockerConfigFolder(env: Readonly<Record<string, string | undefin
 }
 
 /**
- * Returns an empty configuration if there is none. @param wayOut the hint for invalid JSON @throws DevclusterError
- * usage
+ * Returns an empty configuration if there is no file.
+ * @param wayOut the error's hint if the file isn't valid JSON
+ * @throws DevclusterError usage
  */
 export function readDockerConfig(folder: string, wayOut: string): DockerConfig {
   const path = join(folder, 'config.json');

@@ -6,10 +6,12 @@ import { homeFolder } from '../../../support/user.ts';
 import { dockerConfigFolder, readDockerConfig } from './docker-config.ts';
 
 /** How to reach a Docker engine, and which setting says so. */
-export type EngineEndpoint = { from: string } & (
-  | { kind: 'unix'; socketPath: string }
-  | { kind: 'tcp'; host: string; port: number; tls?: EngineTls }
-);
+export type EngineEndpoint = {
+  /** Names that setting in messages. */
+  from: string;
+  /** The name of the Docker context, if a context names the engine. */
+  context?: string;
+} & ({ kind: 'unix'; socketPath: string } | { kind: 'tcp'; host: string; port: number; tls?: EngineTls });
 
 export interface EngineTls {
   ca?: Buffer;
@@ -29,8 +31,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 export function engineEndpoint(env: Variables): EngineEndpoint {
   const configFolder = dockerConfigFolder(env);
   if (env.DOCKER_HOST) {
-    const folder = env.DOCKER_CERT_PATH || configFolder;
-    const tls = env.DOCKER_TLS_VERIFY ? readTls(folder, true) : env.DOCKER_TLS ? readTls(folder, false) : undefined;
+    const verify = Boolean(env.DOCKER_TLS_VERIFY);
+    const tls = verify || env.DOCKER_TLS ? readTls(env.DOCKER_CERT_PATH || configFolder, verify) : undefined;
     return { from: 'DOCKER_HOST', ...parseHost(env.DOCKER_HOST, tls, 'DOCKER_HOST') };
   }
   const wayOut = 'Repair it, or set DOCKER_HOST.';
@@ -82,7 +84,7 @@ function parseHost(
   if (!/^(tcp|https?):\/\/[^/]/.test(address)) throw wrong('it names no unix socket and no TCP address');
   let url: URL;
   try {
-    // With a scheme of the web, its usual port would be dropped.
+    // With the scheme http or https, URL would drop the default port.
     url = new URL(address.replace(/^https?:/, 'tcp:').replace(/\/\/(?=:)/, '//localhost'));
   } catch {
     throw wrong('it is not an address');
@@ -127,8 +129,9 @@ function fromContext(configFolder: string, name: string): EngineEndpoint {
       hint: "Choose another with 'docker context use', or set DOCKER_HOST.",
     });
   const folder = join(configFolder, 'contexts', 'tls', id, 'docker');
-  const tls = existsSync(folder) ? readTls(folder, !skip) : skip ? { verify: false } : undefined;
-  return { from, ...parseHost(host, tls, from) };
+  const tlsWithoutFiles = skip ? { verify: false } : undefined;
+  const tls = existsSync(folder) ? readTls(folder, !skip) : tlsWithoutFiles;
+  return { from, context: name, ...parseHost(host, tls, from) };
 }
 
 function readTls(folder: string, verify: boolean): EngineTls {

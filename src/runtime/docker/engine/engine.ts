@@ -16,22 +16,25 @@ export interface Engine {
   info(): Promise<EngineInfo>;
   /** @throws DevclusterError */
   machine(): Promise<EngineMachine>;
-  /** Sends a request that should be answered at once. @throws DevclusterError */
+  /**
+   * Sends a request that should get an immediate response, with a timeout.
+   * @throws DevclusterError
+   */
   ask<T>(question: (docker: Docker) => Promise<T>): Promise<T>;
   /**
-   * Runs `work` with the client. Error answers become errors with a hint for the user; so does an engine that stops
-   * answering.
+   * Runs `work` with the client, without a timeout. Error responses become errors with a hint for the user, and `work`
+   * is rejected if the engine stops responding.
    */
   with<T>(work: (docker: Docker) => Promise<T>): Promise<T>;
   /** Aborts all pending requests. */
   close(): void;
 }
 
-/** How long a busy engine may take for a request that it usually answers at once. */
+/** How long a busy engine may take for a request that usually gets an immediate response. */
 export const busyEngineMs = 15_000;
 
 /**
- * @param timeoutMs the limit for requests that should be answered at once
+ * @param timeoutMs the timeout for requests that should get an immediate response
  * @throws DevclusterError usage, missing: if the settings lead to no engine
  */
 export function openEngine(env: Readonly<Record<string, string | undefined>>, timeoutMs = 5_000): Engine {
@@ -42,7 +45,7 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
       .then((client) => client.ping())
       .then(
         () => true,
-        // An error answer shows that the engine is there.
+        // Even an error response shows that the engine is there.
         (error) => statusOf(error) !== undefined,
       );
   const lifeline = createLifeline({
@@ -53,7 +56,9 @@ export function openEngine(env: Readonly<Record<string, string | undefined>>, ti
   let facts: Promise<EngineFacts> | undefined;
   let info: Promise<EngineInfo> | undefined;
 
-  /** While an engine shuts down, it may answer anything: half a response, that a container is gone, an error. */
+  /**
+   * An engine that shuts down may send misleading errors, such as that a container is gone, so a ping checks for that.
+   */
   const meaningOf = async (failure: unknown): Promise<unknown> => {
     const error = engineError(failure, endpoint);
     const clear = error instanceof DevclusterError && (error.code === 'NO_DOCKER' || error.kind === 'interrupted');

@@ -1,27 +1,31 @@
+// Translates errors of the Docker API into errors with a code and a hint. Docker's errors have no codes, so most are
+// recognised by their text.
 import { adaptCommands } from '../../../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../../../support/errors.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
 const wayOut = 'or use --runtime process for a new cluster, which needs no Docker.';
 
-/** What to do when no engine answers. If a setting names the engine, Docker may well be installed and running. */
+/**
+ * Returns the hint for an unreachable engine. If a setting names the engine, Docker may well be installed and running.
+ */
 function howToReach(endpoint: EngineEndpoint, otherwise: string): string {
   const where = describeEndpoint(endpoint);
   if (endpoint.from === 'DOCKER_HOST')
     return `DOCKER_HOST is ${where}. Check Docker there (docker version), correct or unset the variable, ${wayOut}`;
-  if (endpoint.from.startsWith('the Docker context'))
+  if (endpoint.context !== undefined)
     return `Check Docker there (docker version), choose another context (docker context use), ${wayOut}`;
   return `${otherwise}, ${wayOut}`;
 }
 
-/** Something of another origin has the name that devcluster needs. It isn't touched. */
+/** The error for a foreign container, network or volume with a name that devcluster needs. It is never touched. */
 export function nameInUse(what: string): DevclusterError {
   return new DevclusterError('conflict', 'NAME_IN_USE', `Docker has ${what} that doesn't belong to this cluster`, {
     hint: 'Use another name for the cluster with -c.',
   });
 }
 
-/** The engine accepts requests but doesn't answer, or is gone. */
+/** The error for an engine that has stopped responding, or is gone. */
 export function engineSilent(endpoint: EngineEndpoint): DevclusterError {
   return new DevclusterError(
     'missing',
@@ -43,13 +47,13 @@ export function engineError(error: unknown, endpoint: EngineEndpoint): unknown {
   return status === undefined ? transportError(error, endpoint) : refusal(error, status);
 }
 
-/** The HTTP status of an error answer, if there was one. */
+/** Returns the HTTP status of an error response; undefined for other errors. */
 export function statusOf(error: unknown): number | undefined {
   const status = (error as { statusCode?: unknown } | null)?.statusCode;
   return typeof status === 'number' ? status : undefined;
 }
 
-/** The engine's answer; undefined if it is an error with one of these statuses. */
+/** Resolves with the engine's response, or with undefined if the request fails with one of these statuses. */
 export async function unlessStatus<T>(answer: Promise<T>, ...statuses: number[]): Promise<T | undefined> {
   try {
     return await answer;

@@ -2,7 +2,7 @@ import { sleep } from '../../../support/retry.ts';
 import { withResolvers } from '../../../support/settle.ts';
 
 export interface LifelineOptions {
-  /** Whether the engine answers within that time. */
+  /** Resolves with whether the engine responds within the timeout. */
   ping(timeoutMs: number): Promise<boolean>;
   /** Aborts all pending requests. */
   cut(): void;
@@ -10,16 +10,19 @@ export interface LifelineOptions {
   error(): Error;
   /** How long to wait before checking whether the engine is there, and between checks. */
   everyMs?: number;
-  /** The limit for one answer. */
+  /** The timeout for one ping. */
   timeoutMs?: number;
 }
 
 /**
- * Ends requests to an engine that doesn't answer any more: they may take long, so they have no time limits of their
- * own.
+ * Pings the engine while requests are pending, and ends them if the engine stops responding. The requests can't have
+ * timeouts of their own, since some rightly take long.
  */
 export interface Lifeline {
-  /** @throws the error for an engine that doesn't answer any more */
+  /**
+   * Runs `work`, and rejects with the result of `error()` if the engine stops responding meanwhile.
+   * @throws the error for an engine that doesn't answer any more
+   */
   during<T>(work: () => Promise<T>): Promise<T>;
 }
 

@@ -1,3 +1,5 @@
+import { createFrameParser } from '../../../support/docker-frames.ts';
+
 /** A line of a container's output. */
 export interface ContainerLine {
   stream: 'stdout' | 'stderr';
@@ -6,35 +8,26 @@ export interface ContainerLine {
   text: string;
 }
 
-const headerBytes = 8;
-
 /**
- * Parses the engine's log stream: frames with a header of eight bytes (stream, length) and one entry each, which begins
- * with its time. A long line consists of several entries; only the last one ends with a line feed.
+ * Returns a parser for the engine's log stream. Each frame holds one entry, which begins with its time. A long line
+ * consists of several entries, of which only the last ends with a line feed.
  */
 export function createLineReader(): (chunk: Buffer) => ContainerLine[] {
-  let rest: Buffer = Buffer.alloc(0);
-  const begun = new Map<number, { stamp: string; text: string }>();
+  const parseFrames = createFrameParser({ lenient: true });
+  const unfinished = new Map<ContainerLine['stream'], { stamp: string; text: string }>();
   return (chunk) => {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
     const lines: ContainerLine[] = [];
-    let at = 0;
-    while (rest.length - at >= headerBytes) {
-      const length = rest.readUInt32BE(at + 4);
-      if (rest.length - at < headerBytes + length) break;
-      const kind = rest[at]!;
-      const entry = rest.toString('utf8', at + headerBytes, at + headerBytes + length);
-      at += headerBytes + length;
+    for (const { stream, data } of parseFrames(chunk)) {
+      const entry = data.toString('utf8');
       const space = entry.indexOf(' ');
-      const before = begun.get(kind);
+      const before = unfinished.get(stream);
       const stamp = before?.stamp ?? entry.slice(0, space);
       const text = (before?.text ?? '') + entry.slice(space + 1);
       if (text.endsWith('\n')) {
-        begun.delete(kind);
-        lines.push({ stream: kind === 2 ? 'stderr' : 'stdout', stamp, text: text.slice(0, -1).replace(/\r$/, '') });
-      } else begun.set(kind, { stamp, text });
+        unfinished.delete(stream);
+        lines.push({ stream, stamp, text: text.slice(0, -1).replace(/\r$/, '') });
+      } else unfinished.set(stream, { stamp, text });
     }
-    rest = rest.subarray(at);
     return lines;
   };
 }

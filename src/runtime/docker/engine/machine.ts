@@ -3,7 +3,7 @@ import { engineSocket } from '../../../components/docker-names.ts';
 import { valueOr } from '../../../support/errors.ts';
 import { type EngineEndpoint, isLocal } from './endpoint.ts';
 
-/** Facts about the machine that an engine runs on, and about the engine's rights there. */
+/** Describes the machine that an engine runs on, and the engine's rights there. */
 export interface EngineMachine {
   /** The path of the engine's own socket, as needed for bind mounts. */
   socketPath: string;
@@ -26,15 +26,15 @@ export interface EngineInfo {
 }
 
 /**
- * An engine on this machine's own kernel has its socket at the same path. Others are in a virtual machine, a container
- * or elsewhere, with their socket at the usual path. Pure.
+ * An engine on this machine's own kernel sees its socket at the same path as we do. Any other engine is in a virtual
+ * machine, a container or elsewhere, and is assumed to have its socket at the usual path.
  */
 export function machineOf(
   endpoint: EngineEndpoint,
   info: EngineInfo,
   here: { hostname: string; kernel: string },
 ): EngineMachine {
-  // The answer may have any content.
+  // The response isn't validated, so the options are searched as text.
   const options = JSON.stringify(info.SecurityOptions ?? []);
   const has = (name: string) => options.includes(`name=${name}`);
   const rootless = has('rootless');
@@ -49,7 +49,7 @@ export function machineOf(
   };
 }
 
-/** Links may lead elsewhere for the engine. */
+/** Resolves symbolic links, which may lead elsewhere for the engine. */
 function resolved(path: string): string {
   return valueOr(() => realpathSync(path), path);
 }

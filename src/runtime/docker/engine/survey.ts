@@ -28,7 +28,8 @@ export interface SurveyOptions {
 const promptMs = 1_000;
 
 /**
- * Reads the facts about the engine and its images. Uses no network except for the connection to the engine.
+ * Finds out whether Docker is available, and reads its version, traits and images. The only connection is the one to
+ * the engine.
  * @throws only the signal's reason
  */
 export async function surveyEngine(
@@ -40,7 +41,7 @@ export async function surveyEngine(
     // The requests get no timeout of their own, since the client would report it as a broken connection.
     const engine = openEngine(env, 0);
     if (runtime === 'auto') await assertReachable(engine.endpoint);
-    // This loads the client, whose time on a busy machine isn't Docker's fault.
+    // The client is loaded before the timeout starts, since slow loading on a busy machine isn't Docker's fault.
     await engine.ask(async () => {});
     signal?.throwIfAborted();
     const interrupted = withResolvers<never>();

@@ -23,7 +23,7 @@ export async function credentialsFor(registry: string, env: Variables): Promise<
   return (helper && (await askHelper(helper, key, env))) || findIn(config, key);
 }
 
-/** The docker command goes on without the variable, too, if it has something else. */
+/** An invalid DOCKER_AUTH_CONFIG is ignored, as the `docker` command ignores it. */
 function givenIn({ DOCKER_AUTH_CONFIG: text = '' }: Variables): DockerConfig {
   return valueOr(() => (JSON.parse(text) ?? {}) as DockerConfig, {});
 }

@@ -1,3 +1,4 @@
+// Names the image in which nodes run devcluster's embedded servers. `ensure-embedded.ts` provides that image.
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type Docker from 'dockerode';
@@ -24,12 +25,14 @@ export const inImage = {
   samples: '/opt/devcluster/templates/samples',
 } as const;
 
-/** To be increased when the same files result in another image. */
+/** Increase this number when the same files would result in a different image. */
 const recipe = 5;
 
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64', arm: 'arm' };
 
-/** Where an image has its Node.js from: this machine, Node.js' own image, or an earlier image of the nodes. */
+/**
+ * Where an image gets its Node.js: from this machine, from the official Node.js image, or from an earlier node image.
+ */
 export type ImageSource = { kind: 'machine' } | { kind: 'official' | 'earlier'; base: string };
 
 export const officialSource = { kind: 'official', base: `node:${process.versions.node.split('.')[0]}-slim` } as const;
@@ -55,8 +58,8 @@ export interface ImageOptions {
 }
 
 /**
- * If the engine runs this machine's programs, the image is made of these, without a registry; elsewhere it is based on
- * Node.js' own image.
+ * If the engine can run this machine's programs, the image is assembled from them, without a registry. Otherwise it is
+ * based on the official Node.js image.
  * @throws DevclusterError missing when devcluster is not built
  */
 export function preferredImage({ arch }: EngineFacts): NodeImage {
@@ -65,7 +68,10 @@ export function preferredImage({ arch }: EngineFacts): NodeImage {
   return imageFrom(native ? { kind: 'machine' } : officialSource, { own, files: hashOfFiles(own) });
 }
 
-/** The tag is a hash of our own files; for Node.js, which is large, of attributes that differ between its files. */
+/**
+ * Names an image by a hash of its content. For the Node.js binary, only its size and time are hashed, since reading it
+ * would take longer than the rest of `up`.
+ */
 export function imageFrom(source: ImageSource, { own, files }: Pick<NodeImage, 'own' | 'files'>): NodeImage {
   const hash = createHash('sha256').update(`${recipe}\n${process.version} ${process.arch}\n${files}\n`);
   if (source.kind === 'machine') {

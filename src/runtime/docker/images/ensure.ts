@@ -26,7 +26,7 @@ export interface EnsureOptions {
   pinsFile: string;
   /** Whether to update pinned images to what their references mean now. */
   update: boolean;
-  /** For all images; undefined: the engine's own platform, or the only one there is. */
+  /** The platform for all images; undefined means the engine's own, or the only one that an image has. */
   platform?: string | undefined;
   progress: Progress;
   signal: AbortSignal;
@@ -48,55 +48,71 @@ const atOnce = 3;
  * @throws DevclusterError about the first that failed
  */
 export async function ensureImages(docker: Docker, options: EnsureOptions): Promise<EnsuredImage[]> {
-  const { policy, pinsFile, signal } = options;
+  const { policy, pinsFile } = options;
   const images = [...new Map(options.images.map((image) => [image.reference, image])).values()];
   const present = await Promise.all(images.map(({ reference }) => findImage(docker, reference)));
   const missing = images.filter((_, i) => present[i] === undefined);
   if (policy === 'never' && missing.length > 0) throw notHere(missing);
   const pins = policy === 'never' ? {} : await readPins(pinsFile);
-  const outdated = policy === 'missing' ? await findOutdated(docker, images, present, pins, options) : [];
-  const wanted = policy === 'always' ? images : policy === 'missing' ? [...missing, ...outdated] : [];
-  const results = new Map<string, PulledImage>();
-  if (wanted.length > 0) {
-    const steps = options.progress.steps(wanted.map(({ reference }) => `Pulling ${reference}`));
-    const failures: unknown[] = [];
-    const unreachable = new Set<string>();
-    const pull = async (image: WantedImage, step: Step) => {
-      if (signal.aborted) return;
-      const { registry } = parseReference(image.reference);
-      if (unreachable.has(registry)) return step.fail();
-      try {
-        const pulled = await pullOne(docker, image, pins, options, (text) => step.update(text));
-        results.set(image.reference, pulled);
-        step.done(`${megabytes(pulled.bytes)} MB, ${pulled.platform}`);
-      } catch (error) {
-        // The error already covers what concerns all images of a registry.
-        const ofAll = error instanceof DevclusterError && error.code === 'REGISTRY_UNREACHABLE';
-        if (ofAll) unreachable.add(registry);
-        step.fail(ofAll ? undefined : messageOf(error).split('\n')[0]);
-        failures.push(error);
-      }
-    };
-    const inTurn = createLimiter(atOnce);
-    await Promise.all(wanted.map((image, i) => inTurn(() => pull(image, steps[i]!))));
-    await pin(pinsFile, pins, results, options.update);
-    signal.throwIfAborted();
-    await warnAboutPlatforms(docker, results, options);
-    if (failures.length > 0) throw failures[0];
-  }
+  const job = { ...options, docker, pins };
+
+  let toPull: readonly WantedImage[] = [];
+  if (policy === 'always') toPull = images;
+  if (policy === 'missing') toPull = [...missing, ...(await findOutdated(job, images, present))];
+
+  const results = await pullAll(job, toPull);
   return images.map(({ reference }, i) => {
     const pulled = results.get(reference);
     return { reference, pulled: pulled !== undefined, ...(pulled ?? present[i]!) };
   });
 }
 
-/** Images that differ from the pinned ones, which counts as missing; those that were built here are meant to differ. */
+interface PullJob extends EnsureOptions {
+  docker: Docker;
+  /** The content of the lock file before the pulls. */
+  pins: PinnedDigests;
+}
+
+/** Pulls the images with a progress step for each, and pins them. @returns the pulled images by their references */
+async function pullAll(job: PullJob, images: readonly WantedImage[]): Promise<Map<string, PulledImage>> {
+  const { signal } = job;
+  const results = new Map<string, PulledImage>();
+  if (images.length === 0) return results;
+  const steps = job.progress.steps(images.map(({ reference }) => `Pulling ${reference}`));
+  const failures: unknown[] = [];
+  const unreachableRegistries = new Set<string>();
+  const pull = async (image: WantedImage, step: Step) => {
+    if (signal.aborted) return;
+    const { registry } = parseReference(image.reference);
+    if (unreachableRegistries.has(registry)) return step.fail();
+    try {
+      const pulled = await pullOne(job, image, (text) => step.update(text));
+      results.set(image.reference, pulled);
+      step.done(`${megabytes(pulled.bytes)} MB, ${pulled.platform}`);
+    } catch (error) {
+      // The final error explains an unreachable registry, so the steps don't repeat that for each image.
+      const isUnreachable = error instanceof DevclusterError && error.code === 'REGISTRY_UNREACHABLE';
+      if (isUnreachable) unreachableRegistries.add(registry);
+      step.fail(isUnreachable ? undefined : messageOf(error).split('\n')[0]);
+      failures.push(error);
+    }
+  };
+  const limit = createLimiter(atOnce);
+  await Promise.all(images.map((image, i) => limit(() => pull(image, steps[i]!))));
+  await pin(job.pinsFile, job.pins, results, job.update);
+  signal.throwIfAborted();
+  await warnAboutPlatforms(job.docker, results, job);
+  if (failures.length > 0) throw failures[0];
+  return results;
+}
+
+/**
+ * Finds the images whose digest differs from the pinned one. Locally built images are meant to differ, and don't count.
+ */
 async function findOutdated(
-  docker: Docker,
+  { docker, pins, env, progress }: PullJob,
   images: readonly WantedImage[],
   present: readonly (PulledImage | undefined)[],
-  pins: PinnedDigests,
-  { env, progress }: EnsureOptions,
 ): Promise<WantedImage[]> {
   const isOutdated = async ({ reference }: WantedImage, image: PulledImage | undefined) => {
     const pinned = pins[reference];
@@ -114,10 +130,8 @@ async function findOutdated(
 }
 
 async function pullOne(
-  docker: Docker,
+  { docker, pins, env, update, signal, platform }: PullJob,
   { reference, platforms, fallbacks, mirrored }: WantedImage,
-  pins: PinnedDigests,
-  { env, update, signal, ...options }: EnsureOptions,
   say: (text: string) => void,
 ): Promise<PulledImage> {
   const auth = await credentialsFor(parseReference(reference).registry, env);
@@ -125,14 +139,14 @@ async function pullOne(
     fallbacks,
     signal,
     onProgress: (state: PullState) => say(describe(state)),
-    platform: options.platform ?? (platforms.length === 1 ? platforms[0] : undefined),
+    platform: platform ?? (platforms.length === 1 ? platforms[0] : undefined),
     digest: update ? undefined : pins[reference],
     auth,
   };
   try {
     return await pullImage(docker, { ...request, reference });
   } catch (error) {
-    // Registries also refuse access to what doesn't exist.
+    // Registries also deny access to images that don't exist.
     const isGone = error instanceof DevclusterError && /^(NO_SUCH_IMAGE|REGISTRY_UNAUTHORIZED)$/.test(error.code);
     if (mirrored === undefined || !isGone) throw error;
     const pulled = await pullImage(docker, { ...request, reference: mirrored }).catch(() => {

@@ -12,11 +12,13 @@ export interface PullRequest {
   fallbacks: readonly string[];
   /** Whether the user has logged in to the registry. */
   loggedIn: boolean;
+  /** Whether devcluster aborted the pull because it made no progress. */
+  isStalled?: boolean | undefined;
 }
 
 /** Whether a retry may help, since the network or the registry had a temporary problem. */
 export function isTransient(text: string): boolean {
-  return /unexpected EOF|connection reset|TLS handshake timeout|i\/o timeout|\b50[0234]\b|Service Unavailable|temporarily|Client\.Timeout|has sent nothing/i.test(
+  return /unexpected EOF|connection reset|TLS handshake timeout|i\/o timeout|\b50[0234]\b|Service Unavailable|temporarily|Client\.Timeout/i.test(
     text,
   );
 }
@@ -24,7 +26,7 @@ export function isTransient(text: string): boolean {
 const notThere = /manifest unknown|manifest for .* not found|not found: manifest|name unknown|: not found/i;
 const configure = 'Set `image` of the component (or images.registry) in the configuration to one that exists';
 
-/** The request with facts about its reference. */
+/** The request, with the engine's message and the parts of the reference. */
 interface FailedPull extends PullRequest {
   text: string;
   registry: string;
@@ -43,6 +45,15 @@ interface Reason {
   message: (failure: FailedPull) => string;
   hint: (failure: FailedPull) => string;
 }
+
+const unreachable: Reason = {
+  matches:
+    /no such host|connection refused|network is unreachable|no route to host|timeout|dial tcp|proxyconnect|EOF|connection reset/i,
+  code: 'REGISTRY_UNREACHABLE',
+  message: ({ registry, text }) => `Docker can't reach ${registry}: ${text}`,
+  hint: () =>
+    "Check the network and Docker's proxy settings (docker info). Without a registry, --engine embedded works.",
+};
 
 /** The first match counts. */
 const reasons: readonly Reason[] = [
@@ -123,14 +134,7 @@ const reasons: readonly Reason[] = [
     hint: () =>
       'Try again later, or use a mirror: images.registry in the configuration, or DEVCLUSTER_REGISTRY. Without a registry, --engine embedded works.',
   },
-  {
-    matches:
-      /no such host|connection refused|network is unreachable|no route to host|timeout|dial tcp|proxyconnect|EOF|connection reset/i,
-    code: 'REGISTRY_UNREACHABLE',
-    message: ({ registry, text }) => `Docker can't reach ${registry}: ${text}`,
-    hint: () =>
-      "Check the network and Docker's proxy settings (docker info). Without a registry, --engine embedded works.",
-  },
+  unreachable,
 ];
 
 /** Creates the error for a failed pull, with a hint, from the engine's message. */
@@ -139,7 +143,9 @@ export function explainPull(text: string, request: PullRequest): DevclusterError
   const { registry, repository, tag } = parseReference(reference);
   const instead = fallbacks.length > 0 ? ` Others that may work: ${fallbacks.join(', ')}.` : '';
   const failure: FailedPull = { ...request, text, registry, repository, tag, instead };
-  const reason = reasons.find(({ matches, when }) => matches.test(text) && (when?.(failure) ?? true));
+  const reason = request.isStalled
+    ? unreachable
+    : reasons.find(({ matches, when }) => matches.test(text) && (when?.(failure) ?? true));
   const details = { image: reference, registry, said: text };
   if (reason)
     return new DevclusterError('missing', reason.code, reason.message(failure), {

@@ -53,10 +53,10 @@ function thisMachine(): Machine {
 }
 
 /**
- * The files that an image takes from this machine: the running Node.js, a shell and small tools, and all libraries and
- * data that they need.
- * @param places the paths in the image for Node.js, and for the port forwarder's Perl if this machine has it: without
- *   its modules, so it isn't meant for tasks
+ * Collects the files that an image takes from this machine: the running Node.js, a shell, small tools, and all
+ * libraries and data that they need.
+ * @param places the paths in the image for Node.js and for Perl. Perl is only for the port forwarder, and comes without
+ * its modules.
  * @throws DevclusterError missing
  */
 export async function machineFiles(
@@ -94,7 +94,7 @@ function file(path: string, source: string, mode: number): TarEntry {
   return { path, source, size: statSync(source).size, mode };
 }
 
-/** A smaller Node.js has its code in a shared library. */
+/** A smaller Node.js binary has its code in a shared library, so stripping the binary gains little. */
 const worthStripping = 32 << 20;
 
 /**

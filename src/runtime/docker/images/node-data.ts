@@ -2,7 +2,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /**
- * The files that builds of Node.js by distributions read at fixed paths; official ones have all that in the program.
+ * Lists the files that a Linux distribution's Node.js reads from fixed paths. Official builds have all of this in the
+ * binary.
  * @param defines the macros that it was compiled with
  * @param libraries the paths of its shared libraries
  */

@@ -38,7 +38,7 @@ export function ownFiles(): TarEntry[] {
     ...below('dist/console', (name) => /\.html(\.br)?$/.test(name)),
     ...below('dist/console/assets', () => true),
     ...below('templates/samples', () => true),
-    // Programs find devcluster's folder by it.
+    // Programs find devcluster's folder by its package.json.
     ...below('.', (name) => name === 'package.json'),
   ];
 }

@@ -23,8 +23,9 @@ interface Builder extends ImageOptions {
 }
 
 /**
- * Builds the preferred image. If that of this machine's programs doesn't work, an existing cluster keeps the Node.js of
- * its last image; otherwise the image is based on Node.js' own, unless the cluster can run as local processes.
+ * Builds the preferred image. If an image of this machine's programs fails its check, the fallbacks are, in order:
+ * local processes for a cluster that may use them, the Node.js of an existing cluster's last image, and the official
+ * Node.js image.
  * @returns the reference of an image that has passed the check
  * @throws DevclusterError
  */
@@ -69,7 +70,7 @@ function otherWay({ existing }: Builder): string {
   return existing ? '' : ', or use --runtime process';
 }
 
-/** The cluster's last image; if that has another build of devcluster, one with its Node.js and this build. */
+/** Returns the cluster's last image. If that holds another build of devcluster, this build is layered on top of it. */
 async function lastWorkingImage(builder: Builder, preferred: NodeImage): Promise<string | undefined> {
   const { docker, existing } = builder;
   if (!existing) return undefined;

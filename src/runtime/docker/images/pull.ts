@@ -1,5 +1,6 @@
 import type Docker from 'dockerode';
 import type { AuthConfig, ImageInspectInfo } from 'dockerode';
+import { computeBackoffDelay } from '../../../support/backoff.ts';
 import { DevclusterError } from '../../../support/errors.ts';
 import { jsonLines } from '../../../support/json-lines.ts';
 import { sleep } from '../../../support/retry.ts';
@@ -8,7 +9,7 @@ import { explainPull, isTransient, type PullRequest } from './explain.ts';
 import { countLayers, type PullMessage, type PullState } from './layers.ts';
 import { nameOf, parseReference } from './reference.ts';
 
-export interface PullOptions extends Omit<PullRequest, 'loggedIn'> {
+export interface PullOptions extends Omit<PullRequest, 'loggedIn' | 'isStalled'> {
   auth?: AuthConfig | undefined;
   onProgress(state: PullState): void;
   signal: AbortSignal;
@@ -29,7 +30,9 @@ export interface PulledImage {
 }
 
 const mostAttempts = 4;
-/** Engines wait forever for an answer and for the rest of a layer; while unpacking a large one they are silent too. */
+/**
+ * Engines wait forever for a registry's response, or for the rest of a layer, so a pull without progress is aborted.
+ */
 const defaultSilenceMs = 120_000;
 /**
  * When a pull has failed after this time without receiving anything, it isn't retried: nobody should wait for several
@@ -54,11 +57,12 @@ export async function pullImage(docker: Docker, options: PullOptions): Promise<P
   };
   for (let attempt = 1; ; attempt++) {
     const begunAt = performance.now();
-    const { failure, received } = await attemptPull(docker, wanted, options);
+    const { failure, received, isStalled } = await attemptPull(docker, wanted, options);
     if (failure === undefined) break;
     const inVain = !received && performance.now() - begunAt > longestVainMs;
-    if (attempt === mostAttempts || inVain || !isTransient(failure)) throw explainPull(failure, request);
-    await sleep((options.retryDelayMs ?? 1000) * 2 ** (attempt - 1), signal);
+    const mayHelp = !inVain && (isStalled || isTransient(failure));
+    if (attempt === mostAttempts || !mayHelp) throw explainPull(failure, { ...request, isStalled });
+    await sleep(computeBackoffDelay({ firstMs: options.retryDelayMs ?? 1000 }, attempt - 1), signal);
   }
   if (digest !== undefined) {
     const { tag = 'latest' } = parseReference(reference);
@@ -81,6 +85,8 @@ interface Attempt {
   failure: string | undefined;
   /** Whether a part of any layer was received. */
   received: boolean;
+  /** Whether the attempt was aborted because it made no progress. */
+  isStalled?: boolean;
 }
 
 async function attemptPull(docker: Docker, wanted: string, options: PullOptions): Promise<Attempt> {
@@ -102,7 +108,7 @@ async function attemptPull(docker: Docker, wanted: string, options: PullOptions)
       abortSignal: AbortSignal.any([signal, silence.signal]),
     });
     for await (const message of jsonLines<PullMessage>(stream)) {
-      // The answer's status is sent before the pull begins, so later errors are in the stream.
+      // The response's status is sent before the pull begins, so later errors are in the stream.
       if (message.error !== undefined || message.errorDetail)
         return ended(message.errorDetail?.message ?? message.error ?? 'unknown');
       const state = layers.add(message);
@@ -112,7 +118,8 @@ async function attemptPull(docker: Docker, wanted: string, options: PullOptions)
     return ended(undefined);
   } catch (error) {
     signal.throwIfAborted();
-    if (silence.signal.aborted) return ended(`it has sent nothing for ${silenceMs / 1000} s (timeout)`);
+    if (silence.signal.aborted)
+      return { ...ended(`it has sent nothing for ${silenceMs / 1000} s (timeout)`), isStalled: true };
     // A broken stream has no status: the engine is gone.
     if (statusOf(error) === undefined) throw error;
     return ended(engineMessage(error));
@@ -132,7 +139,7 @@ export async function findImage(
     404,
   );
   if (!found) return undefined;
-  // A mirror's image may have been pulled from another place there.
+  // A mirror may serve the same image with and without `library/`.
   const placeOf = (text: string) => {
     const { registry, repository } = parseReference(text);
     return `${registry}/${repository}`.replace(/\/library(?=\/[^/]+$)/, '');

@@ -20,10 +20,11 @@ export function parseReference(text: string): Reference {
   const colon = rest.lastIndexOf(':');
   const isTag = colon > rest.lastIndexOf('/');
   const path = isTag ? rest.slice(0, colon) : rest;
+  const defaultTag = digest === undefined ? 'latest' : undefined;
   return {
     registry,
     repository: registry === 'docker.io' && !path.includes('/') ? `library/${path}` : path,
-    tag: isTag ? rest.slice(colon + 1) : digest === undefined ? 'latest' : undefined,
+    tag: isTag ? rest.slice(colon + 1) : defaultTag,
     digest,
   };
 }

@@ -56,7 +56,7 @@ export function forwarderContainer(context: ContainerContext): ContainerSpec {
   return finish(context, portForwarderName(plan.name), options, [], { [labels.kind]: 'port-forwarder' });
 }
 
-/** It only forwards data, and needs little memory. */
+/** These Node.js options keep the forwarder small, since it only copies data. */
 const smallMemory = ['--v8-pool-size=1', '--max-semi-space-size=1'];
 
 function forwardedNode(node: NodePlan): ForwardedNode {
@@ -70,7 +70,7 @@ function forwardedNode(node: NodePlan): ForwardedNode {
     }),
     tasksAt: tasksAt(node.site),
     lasting: hasHolder(node),
-    // Real agents don't report the ports of their tasks.
+    // Upstream agents don't report the ports of their tasks.
     ...(hasRealAgent(node) ? { taskPorts } : {}),
   };
 }
@@ -149,8 +149,8 @@ export async function inspectPorts(docker: Docker, plan: ClusterPlan): Promise<P
 }
 
 /**
- * The forwarder's last status, with its time by the engine's clock, which tells a new status from an old one.
- * @returns undefined before it has tried all of them
+ * Reads the forwarder's last status from its log. The line's time stamp tells a new status from an old one.
+ * @returns undefined until the forwarder has tried to open all ports
  */
 async function readForwarder(
   docker: Docker,

@@ -1,6 +1,7 @@
+// Pure functions that select the subnet of a cluster's Docker network, and the nodes' addresses in it.
 import { createHash } from 'node:crypto';
 
-/** Selects the subnet of a cluster's network and the nodes' addresses in it; pure. */
+/** An IPv4 subnet. */
 export interface Subnet {
   /** The first address, as a number. */
   base: number;
@@ -36,9 +37,9 @@ export interface Surroundings {
 }
 
 /**
- * The candidates that are possible, beginning with those that hide the fewest addresses from this machine. A subnet
- * within a wider route, such as a VPN's to 10.0.0.0/8, works, since the narrower route wins; it only hides what else
- * has these addresses.
+ * Drops the candidates that are taken, and sorts the rest so that those which hide the fewest addresses from this
+ * machine come first. A subnet within a wider route, such as a VPN's to 10.0.0.0/8, works because the narrower route
+ * wins, but it hides the VPN's hosts with the same addresses.
  */
 export function leastColliding(candidates: readonly Subnet[], { routes, needed }: Surroundings): Subnet[] {
   const hosts = needed.map((address) => ({ base: toNumber(address) ?? 0, bits: 32 }));
