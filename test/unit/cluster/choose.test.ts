@@ -34,7 +34,7 @@ const refusal = (raw: RawConfig, docker = noDocker): DevclusterError => {
   throw new Error('it was not refused');
 };
 
-describe('where a cluster runs and by whose programs', () => {
+describe('the choice of runtime and engine', () => {
   it('is Docker where an engine answers, and local processes elsewhere', () => {
     expect(chosen({}, docker())).toMatchObject({ runtime: 'docker', engine: 'embedded' });
     expect(chosen({})).toMatchObject({ runtime: 'process', engine: 'embedded' });
@@ -58,14 +58,14 @@ describe('where a cluster runs and by whose programs', () => {
     );
   });
 
-  it('uses the real programs when the engine has every image they need', () => {
+  it('uses the upstream programs when the engine has every image they need', () => {
     expect(chosen({}, everyImage)).toMatchObject({ runtime: 'docker', engine: 'mesos' });
     expect(chosen({ engine: 'embedded' }, everyImage)).toMatchObject({ runtime: 'docker', engine: 'embedded' });
     const other: RawConfig = { components: { marathon: { image: 'own/marathon:1' } } };
     expect(chosen(other, everyImage).engine).toBe('embedded');
   });
 
-  it("uses no real agents if the engine can't use cgroups", () => {
+  it("uses no upstream agents if the engine can't use cgroups", () => {
     const without = (engine: EngineSurvey) =>
       ({ ...engine, traits: { arch: 'amd64', cgroups: 'none' } }) as EngineSurvey;
     const picked = chosen({}, without(everyImage));
@@ -96,14 +96,14 @@ describe('where a cluster runs and by whose programs', () => {
     expect(refusal({ runtime: 'docker' }).code).toBe('NO_DOCKER');
   });
 
-  it('can combine the real ZooKeeper with embedded servers', () => {
+  it('can combine the upstream ZooKeeper with embedded servers', () => {
     const raw: RawConfig = { components: { zookeeper: { engine: 'mesos' } } };
     expect(chosen(raw)).toMatchObject({ runtime: 'process', engine: 'embedded' });
     expect(chosen(raw).explanation).toContain('for all but zookeeper');
     expect(realComponents(configOf(raw), 'embedded')).toEqual(['zookeeper']);
   });
 
-  it('can be configured the other way round: real programs, except for some', () => {
+  it('can be configured the other way round: upstream programs, except for some', () => {
     const embedded = { engine: 'embedded' } as const;
     const raw: RawConfig = {
       engine: 'mesos',
@@ -113,7 +113,7 @@ describe('where a cluster runs and by whose programs', () => {
     expect(realComponents(configOf(raw), 'mesos')).toEqual(['zookeeper']);
   });
 
-  it('refuses other real programs as local processes, with the reason', () => {
+  it('refuses other upstream programs as local processes, with the reason', () => {
     for (const component of ['mesos-master', 'mesos-agent', 'marathon', 'mesos-dns'] as const) {
       const error = refusal({ components: { [component]: { engine: 'mesos' } } });
       expect([error.kind, error.code]).toEqual(['missing', 'ENGINE_MISSING']);

@@ -125,7 +125,7 @@ it('down --keep-data keeps data whose record is lost', async () => {
 describe('prune', () => {
   const unfinished = 'test: its `up` did not finish (`devcluster up -c test` would repair it)';
 
-  it('takes a kept cluster whose up was killed back to kept', async () => {
+  it('keeps the data of a kept cluster whose up was killed', async () => {
     await keepData();
     await failToBringUp(true);
     const remnants = await findRemnants(context);

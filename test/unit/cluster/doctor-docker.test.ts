@@ -20,7 +20,7 @@ const amd64 = { arch: 'amd64', cgroups: 'v2' } as const;
 const recorded = (name: string): EngineInfo =>
   JSON.parse(readFileSync(new URL(`../../fixtures/docker/engine-${name}.json`, import.meta.url), 'utf8')).info;
 
-describe("what an engine's machine means", () => {
+describe('the check of the Docker host', () => {
   it('has no findings for a suitable engine', () => {
     expect(machine({ OperatingSystem: 'Debian', Driver: 'overlay2' }, amd64)).toEqual({
       state: 'ok',

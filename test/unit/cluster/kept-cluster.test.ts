@@ -81,7 +81,7 @@ it('stays as it is while another cluster has its task ports', async () => {
   expect(await context.records.read('test')).toMatchObject({ phase: 'kept', site: { nodes } });
 });
 
-it('is named as kept by commands that need it to run', async () => {
+it('is reported as kept by commands that need it to run', async () => {
   const { context } = await keptCluster();
   await expect(openCluster(context, 'test')).rejects.toMatchObject({
     code: 'NO_SUCH_CLUSTER',
@@ -90,7 +90,7 @@ it('is named as kept by commands that need it to run', async () => {
   });
 });
 
-it('is named as kept by `status` until `down` removes the data', async () => {
+it('is reported as kept by `status` until `down` removes the data', async () => {
   const { context } = await keptCluster();
   const shown = async () => formatStatus(await clusterStatus(context, 'test'), {} as Style);
   expect(await shown()).toBe("The cluster 'test' is down. Its data is kept: `devcluster up` starts it with that.");

@@ -2,7 +2,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { expect, it } from 'vitest';
 import { ownAddressTowards } from '../../../src/cluster/own-address.ts';
 
-it("the own address is that of the interface in the peer's network", () => {
+it("the local address is that of the interface in the peer's network", () => {
   const on = (address: string, cidr: string) => [{ family: 'IPv4', address, cidr } as NetworkInterfaceInfo];
   const interfaces = {
     lo: on('127.0.0.1', '127.0.0.1/8'),

@@ -33,7 +33,7 @@ describe('an owner', () => {
   });
 });
 
-describe('real programs', () => {
+describe('upstream programs', () => {
   it('refuse a seed', () => {
     const config = applyDefaults({ seed: 'x', components: { zookeeper: { engine: 'mesos' } } }, 'dev');
     expect(() => refuseSeed(config, 'embedded')).toThrow(

@@ -48,7 +48,7 @@ describe('waiting until a cluster is ready', () => {
     });
   });
 
-  it('asks a service as soon as its event comes', async () => {
+  it('probes a service as soon as its event arrives', async () => {
     const readiness = wait({ eventsOnlyMs: 500 });
     for (const node of plan.nodes)
       for (const unit of node.units)
@@ -56,7 +56,7 @@ describe('waiting until a cluster is ready', () => {
     expect(await readiness.result).toMatchObject({ ready: true });
   });
 
-  it('asks again after an answer that it is not ready yet', async () => {
+  it('probes a service again if it is not ready yet', async () => {
     const notReady = new Map([['node-2/marathon', 'there is no leader yet']]);
     let asked = 0;
     const probe = fakeProbe(() => plan, notReady);
@@ -70,7 +70,7 @@ describe('waiting until a cluster is ready', () => {
     expect(asked).toBe(3);
   });
 
-  it("accepts the leading master's word for agents and Marathon's framework", async () => {
+  it('trusts the leading master that agents and Marathon have registered', async () => {
     const notReady = new Map([
       ['node-3/mesos-agent', 'unknown'],
       ['framework', 'inactive'],
@@ -95,7 +95,7 @@ describe('waiting until a cluster is ready', () => {
     });
   });
 
-  it('asks the other masters when the leader has lost leadership', async () => {
+  it('probes the other masters when the leader has lost leadership', async () => {
     const notReady = new Map([['framework', 'inactive']]);
     const probe = fakeProbe(() => plan, notReady);
     const [first, second] = plan.nodes;
@@ -128,7 +128,7 @@ describe('waiting until a cluster is ready', () => {
     });
   });
 
-  it("counts a service's own time only from when what it needs is ready", async () => {
+  it("counts a service's own time only once its dependencies are ready", async () => {
     const notReady = new Map([['marathon', 'there is no leader yet']]);
     const result = await wait({ serviceTimeoutSeconds: 0.3 }, notReady).result;
     expect(result).toMatchObject({

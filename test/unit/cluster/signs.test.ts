@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { signOf, withoutNoise } from '../../../src/cluster/readiness/signs.ts';
 import type { Component } from '../../../src/protocols/components.ts';
 
-describe('the signs of what a real program lacks', () => {
+describe("the known causes of an upstream program's failure", () => {
   it.each<[Component, string, string]>([
     [
       'mesos-agent',

@@ -25,7 +25,7 @@ function service(
   };
 }
 
-describe('dividing the time of an up', () => {
+describe('the start-up report of an up', () => {
   it('follows the chain from the last service back to what each one waited for, even if others were slower', () => {
     const { chain, chainMs, rest, totalMs } = breakDown({
       imagesMs: 1000,
@@ -79,7 +79,7 @@ describe('dividing the time of an up', () => {
     expect(rest.totalMs).toBe(900);
   });
 
-  it("counts the time between the last negative and the first positive answer as devcluster's own", () => {
+  it("counts the time between the last failed and the first successful probe as devcluster's own", () => {
     const { chain, rest } = breakDown({
       imagesMs: 0,
       askedMs: 10,
@@ -93,14 +93,14 @@ describe('dividing the time of an up', () => {
     expect(rest).toEqual({ totalMs: 1100, planningMs: 10, startingMs: 490, noticingMs: 600, afterMs: 0 });
   });
 
-  it('counts a service that was asked only once as noticed late', () => {
+  it('counts a service that was probed only once as noticed late', () => {
     const never = { ...service(1, 'zookeeper', 500, 1500), notReadyMs: undefined };
     expect(breakDown({ imagesMs: 0, askedMs: 10, readyMs: 1500, services: [never] }).chain).toEqual([
       { id: 'node-1/zookeeper', ownMs: 0, noticedMs: 1000 },
     ]);
   });
 
-  it('takes a service that ran before as there from the beginning', () => {
+  it('treats a service that was already running as available from the beginning', () => {
     const { services, rest } = breakDown({
       imagesMs: 100,
       askedMs: 150,

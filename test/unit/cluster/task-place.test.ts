@@ -16,7 +16,7 @@ function planOf(runtime: RuntimeKind, sites: readonly [address: string, publishe
   return { runtime, nodes } as unknown as ClusterPlan;
 }
 
-describe("a task's place for programs on the laptop", () => {
+describe('the address of a task on the host machine', () => {
   const local = planOf('docker', [
     ['10.210.0.11', '127.1.1.1'],
     ['10.210.0.12', '127.1.1.2'],

@@ -62,7 +62,7 @@ async function bringUp(flags: ConfigSources['flags'] = {}, options: { keepFailed
 const record = () => context.records.read('test');
 
 describe('up', () => {
-  it('makes a cluster, and again changes nothing', async () => {
+  it('creates a cluster, and changes nothing when it is repeated', async () => {
     const first = await bringUp();
     expect(first.outcome).toBe('created');
     expect(runtime.calls).toEqual(['reserve', 'start node-1', 'start node-2', 'start node-3']);
@@ -110,7 +110,7 @@ describe('up', () => {
       context.survey = async () => ({ available: true, ...engine });
     });
 
-    it('takes processes when there is no place for the cluster in Docker, and says why', async () => {
+    it('falls back to processes when Docker has no addresses for the cluster, and says why', async () => {
       expect((await bringUp()).record).toMatchObject({ runtime: 'process', engine: 'embedded' });
       expect(notes.at(-1)).toContain('Using local processes (there is no free subnet for the cluster');
       expect(docker.calls).toEqual(['remove test']);
@@ -187,7 +187,7 @@ describe('up', () => {
     expect(runtime.calls).toEqual(['reserve known', 'start node-4']);
   });
 
-  it('restarts units that run differently, one after the other', async () => {
+  it('restarts units with a changed configuration, one after the other', async () => {
     await bringUp();
     runtime.calls.length = 0;
     expect((await bringUp({ timing: 'production' })).outcome).toBe('changed');
@@ -234,7 +234,7 @@ describe('up', () => {
     expect(nodes[1]).toMatchObject({ state: 'failed', failure: { cause: 'unknown', restart: 'none' } });
   });
 
-  it('first brings back what renewed nodes may wait for', async () => {
+  it('brings back nodes that are down before a rolling restart', async () => {
     await bringUp({ nodes: 5 });
     await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });
     await nodeFault(context, 'test', 'pause', 'node-3', { wait: false });
@@ -309,7 +309,7 @@ describe('up', () => {
     expect(runtime.calls).toEqual(['reserve known', 'stop node-4']);
   });
 
-  it('keeps the places of nodes that left for when they come back', async () => {
+  it('keeps the allocations of nodes that left for when they come back', async () => {
     const known: (string[] | undefined)[] = [];
     const { reserve } = runtime;
     runtime.reserve = (request, site) => {
@@ -348,7 +348,7 @@ describe('up', () => {
     });
   });
 
-  it('refuses agents with less than before, without touching one', async () => {
+  it('rejects a configuration that shrinks agents, before it changes any node', async () => {
     const configure = (node: string) => writeFile(join(folder, 'devcluster.yml'), `nodes: [${node}]`);
     await configure('{ name: node-1, cpus: 4, mem: 2048, attributes: { rack: a } }');
     await bringUp();
@@ -417,7 +417,7 @@ describe('up', () => {
 });
 
 describe('up that fails', () => {
-  it('removes what it began, and shows the last log lines of the service at fault', async () => {
+  it('removes what it created, and shows the last log lines of the service at fault', async () => {
     runtime.onStart = (unit) => {
       if (unit !== 'node-2') return;
       const exit = { type: 'service-exited', unit, component: 'zookeeper', code: 2, reason: 'bad zoo.cfg' } as const;
@@ -753,7 +753,7 @@ describe('status', () => {
     expect(status.nodes[2]?.services.every((service) => !service.ready && service.state === 'failed')).toBe(true);
   });
 
-  it('shows faults on purpose as what they are', async () => {
+  it('shows deliberate faults as such', async () => {
     await bringUp();
     await nodeFault(context, 'test', 'pause', 'node-1', { wait: false });
     await nodeFault(context, 'test', 'partition', 'node-2', { wait: false });

@@ -134,7 +134,7 @@ describe('a plan of some components', () => {
 });
 
 describe('timing', () => {
-  it('for development uses flags that the real programs have too', () => {
+  it('for development uses flags that the upstream programs have too', () => {
     const plan = planOf();
     expect(service(plan, 'node-1', 'zookeeper').files[0]?.content).toContain('tickTime=1000\n');
     expect(flag(service(plan, 'node-1', 'mesos-master'), 'zk_session_timeout')).toBe('2secs');
@@ -143,7 +143,7 @@ describe('timing', () => {
     expect(flag(service(plan, 'node-1', 'marathon'), 'max_instances_per_offer')).toBe('100');
   });
 
-  it('for development lets a new leading master wait for agents for seconds only, unless it is the real one', () => {
+  it('for development lets a new leading master wait for agents for seconds only, unless it is the upstream one', () => {
     const waits = (raw: RawConfig, engine?: Engine) =>
       readSettings(service(planOf(raw, engine), 'node-1', 'mesos-master').env).agentReturnMs;
     expect([waits({}), waits({ timing: 'production' }), waits({}, 'mesos')]).toEqual([6000, undefined, undefined]);
@@ -201,7 +201,7 @@ describe("a component's own settings", () => {
   });
 });
 
-describe('the real ZooKeeper as a local process', () => {
+describe('the upstream ZooKeeper as a local process', () => {
   const raw: RawConfig = { components: { zookeeper: { engine: 'mesos', version: '3' } } };
   const config = applyDefaults(raw, 'test');
   const command = ['/usr/bin/java', 'Main'] as const;

@@ -17,7 +17,7 @@ function servicesOf(raw: RawConfig = {}, imageSet: ImageSetName = 'clusterd') {
   return { plan, node, service };
 }
 
-describe('the plan of real programs in Docker', () => {
+describe('the plan of upstream programs in Docker', () => {
   it("gives every service a unit and an image of its own, but for what only devcluster has: the node's host", () => {
     const { plan, node } = servicesOf();
     expect(plan.engine).toBe('mesos');
@@ -141,7 +141,7 @@ describe('the plan of real programs in Docker', () => {
     expect(service('mesos-master').engine).toBe('mesos');
   });
 
-  it('combines real programs and embedded ones as configured', () => {
+  it('combines upstream programs and embedded ones as configured', () => {
     const { service } = servicesOf({
       components: {
         marathon: { engine: 'embedded' },

@@ -63,7 +63,7 @@ async function onSocket(handler: RequestListener): Promise<EngineEndpoint> {
 }
 
 describe('a Docker engine', () => {
-  it('reports its facts, on a socket and over TCP', async () => {
+  it('reports its version and platform, on a socket and over TCP', async () => {
     const facts = { version: '27.1.0', apiVersion: '1.46', os: 'linux', arch: 'arm64' };
     expect(await askEngine(await onSocket(engine(current)), 5000)).toEqual(facts);
     const hosts: (string | undefined)[] = [];
@@ -117,7 +117,7 @@ describe('a Docker engine', () => {
     vi.unstubAllEnvs();
   });
 
-  it('is surveyed with the images it has', async () => {
+  it('is detected with the images it has', async () => {
     await onSocket(engine(current));
     expect(await surveyEngine({ DOCKER_HOST: `unix://${folder}/docker.sock` })).toEqual({
       available: true,
@@ -184,7 +184,7 @@ describe('a Docker engine', () => {
     await expect(askEngine(silent, 50)).rejects.toMatchObject({ code: 'NO_DOCKER' });
   });
 
-  it('that a setting names and nobody finds leads to that setting, not to an installation', async () => {
+  it('that is configured but unreachable gets a hint about the setting, not about installing Docker', async () => {
     const DOCKER_HOST = `unix://${folder}/docker.sock`;
     await writeFile(join(folder, 'docker.sock'), '');
     const runtime = createDockerRuntime({ env: { DOCKER_HOST, XDG_STATE_HOME: folder } });

@@ -72,7 +72,7 @@ describe('the containers of a plan', () => {
     expect(options.HostConfig?.Dns).toEqual(['10.231.7.11', '10.231.7.12', '10.231.7.13']);
   });
 
-  it('publish ports for the laptop, but not those between peers', () => {
+  it('publish ports for the host machine, but not those between peers', () => {
     const ports = Object.entries(
       options.HostConfig?.PortBindings as Record<string, { HostIp: string; HostPort: string }[]>,
     );
@@ -126,7 +126,7 @@ describe('the containers of a plan', () => {
     expect(sources).toEqual(['/run/user/7/docker.sock']);
   });
 
-  it('are several in the network of a holder if the node has a real program', () => {
+  it('are several in the network of a holder if the node has an upstream program', () => {
     const mixed = withZooKeeper();
     const [first] = mixed.plan.nodes;
     expect(hasHolder(first!)).toBe(true);
@@ -187,7 +187,7 @@ describe('the compose file of a plan', () => {
     });
   });
 
-  it('has a container that brings the docker command of real agents, before theirs', () => {
+  it('has a container that brings the docker command of upstream agents, before theirs', () => {
     const { document } = compose(contextOf({ engine: 'mesos', images: { set: 'apache' } }), '10.231.7.0/24', 'v2');
     const services = document.services as Record<string, { volumes: { source: string; target: string }[] }>;
     const source = services['docker-cli']?.volumes[0]?.source ?? '';
@@ -239,7 +239,7 @@ describe('the ports of a cluster with a port forwarder', () => {
     expect(specOf<ForwarderSpec>(forwarderContainer(context)).owner).toBeUndefined();
   });
 
-  it("are always all open if real agents don't report which are in use", () => {
+  it("are always all open if upstream agents don't report which are in use", () => {
     const { nodes } = specOf<ForwarderSpec>(forwarderContainer(contextOf({ engine: 'mesos' }, forwarded)));
     expect(nodes[0]?.taskPorts).toEqual({ begin: 20_000, end: 20_001 });
   });

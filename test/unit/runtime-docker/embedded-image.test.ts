@@ -51,7 +51,7 @@ function provide(options: Partial<ImageOptions> = {}) {
   return provideImage(docker, facts, image, { paths: statePaths({ XDG_STATE_HOME: folder }), progress, ...options });
 }
 
-it("says on what it builds the nodes' image, and adds the usual tools", async () => {
+it("names the base of the nodes' image, and adds the usual tools", async () => {
   expect(await provide()).toBe(image.reference);
   expect([...engine.images]).toEqual([image.reference]);
   expect(notes).toEqual([expect.stringContaining(base)]);

@@ -24,7 +24,7 @@ describe("an engine's own socket", () => {
     expect(machineOf(at(join(folder, 'link.sock')), info, here).socketPath).toBe(join(folder, 'docker.sock'));
   });
 
-  it('is at the usual place, when the engine is in a virtual machine, a container, or elsewhere', () => {
+  it('is at the usual path, when the engine is in a virtual machine, a container, or elsewhere', () => {
     const usual = '/var/run/docker.sock';
     const socket = at('/home/me/.docker/run/docker.sock');
     expect(machineOf(socket, info, { ...here, kernel: '24.6.0' }).socketPath).toBe(usual);

@@ -244,7 +244,7 @@ describe('an image that differs from the pinned one', () => {
   });
 });
 
-describe('old images of our own making', () => {
+describe('old images that devcluster built', () => {
   const tag = (reference: string, group: string, created: number) => ({
     reference,
     group,

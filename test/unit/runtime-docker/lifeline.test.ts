@@ -36,7 +36,7 @@ describe('a request to an engine', () => {
     expect(asked()).toBe(4);
   });
 
-  it('continues when the engine was silent only for a while', async () => {
+  it('continues when the engine was unresponsive only for a while', async () => {
     const { lifeline, asked } = engine((n) => n % 3 === 0);
     const slow = new Promise<string>((resolve) => {
       const look = () => (asked() < 7 ? setTimeout(look, 1) : resolve('done'));

@@ -33,7 +33,7 @@ describe('the log stream of a container', () => {
 });
 
 describe('what a node host writes to stderr', () => {
-  it('is an event with its number, or nothing for us', () => {
+  it('is an event with its number, or is ignored', () => {
     expect(parseNumbered('{"number":7,"host":5,"type":"service-ready","component":"marathon"}')).toEqual({
       number: 7,
       host: 5,

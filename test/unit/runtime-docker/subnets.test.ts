@@ -23,7 +23,7 @@ describe('the subnet of a cluster', () => {
       expect(ranges.some((range) => overlap(range, candidate))).toBe(true);
   });
 
-  describe('takes the least from the machine', () => {
+  describe('hides as few addresses as possible', () => {
     const firstBeside = (routes: string[], needed: string[] = []) =>
       leastColliding(candidateSubnets('demo'), { routes: routes.map(subnet), needed })[0];
     const usual = firstBeside([])!;

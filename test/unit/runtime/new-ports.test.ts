@@ -51,7 +51,7 @@ describe.skipIf(notLinux)('ports of components that are newer than a cluster', (
     expect([...found.ports.values()]).toEqual([ports, ports]);
   });
 
-  it('move on every node if one of them has no room', async () => {
+  it('move on every node if the port is taken on one of them', async () => {
     await occupy(standard.console, known.nodes[1]!.address);
     const { ports, remarks } = await findNewPorts(known, request, { standard, taken });
     const [first, second] = ports.values();
@@ -89,7 +89,7 @@ describe.skipIf(notLinux)('ports of components that are newer than a cluster', (
       return [...ports.values()].map((each) => each.console!);
     };
 
-    it('are in the block of each node, even if their usual place is taken', async () => {
+    it('are in the block of each node, even if their usual port is taken', async () => {
       const [usual] = await find();
       await occupy(usual!, known.nodes[0]!.address);
       const [first, second] = await find();

@@ -70,11 +70,11 @@ describe('task ports', () => {
     expect(taskPortSpaces({ begin: 25_000, end: 60_999 })[0]).toEqual({ begin: 20_000, end: 24_999 });
   });
 
-  it('lie above them where there is no room below', () => {
+  it('lie above them if no ports are left below', () => {
     expect(taskPortSpaces({ begin: 10_000, end: 60_999 })[0]).toEqual({ begin: 61_000, end: 65_535 });
   });
 
-  it('are among them if there is no other room', () => {
+  it('are among them if no other ports are left', () => {
     expect(taskPortSpaces({ begin: 1024, end: 65_535 })).toEqual([{ begin: 20_000, end: 65_535 }]);
   });
 

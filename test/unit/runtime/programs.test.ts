@@ -48,7 +48,7 @@ function failure(call: () => unknown): DevclusterError {
   throw new Error('nothing was thrown');
 }
 
-describe('the real ZooKeeper of this machine', () => {
+describe('the upstream ZooKeeper of this machine', () => {
   it('is only searched when it is requested', () => {
     expect(find({}, [])).toBeUndefined();
   });
@@ -87,7 +87,7 @@ describe('the real ZooKeeper of this machine', () => {
     expect(find(path(), zookeeper, known)?.zookeeper?.version).toBe('3.8.0');
   });
 
-  it('is missing: the error names what is and the way out', async () => {
+  it('is reported as missing, with a hint on how to install it', async () => {
     const both = failure(() => find({ PATH: '/nowhere' }));
     expect(both.kind).toBe('missing');
     expect(both.message).toContain("no 'java' on the PATH");
@@ -108,6 +108,6 @@ describe('the real ZooKeeper of this machine', () => {
   });
 });
 
-it('other real programs are containers only', () => {
+it('other upstream programs are containers only', () => {
   expect(failure(() => find(path(), [{ component: 'marathon' }])).code).toBe('NEEDS_DOCKER');
 });

@@ -78,7 +78,7 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
     expect(await reserve({ ...siteRequest('balanced'), components }, site)).toEqual(site);
   });
 
-  it('are an address for each node with the standard ports, without remarks', async () => {
+  it('are an address for each node with the standard ports, without warnings', async () => {
     const site = await reserve(siteRequest('plain'));
     const [first] = site.nodes;
     expect(site.remarks).toEqual([]);
@@ -162,7 +162,7 @@ describe.skipIf(notLinux)('addresses and ports of a cluster', () => {
 });
 
 describe.skipIf(notLinux)('a port that is taken', () => {
-  it('moves on every node, and the remark says which, whose and what to do', async () => {
+  it('moves on every node, and a warning names the port, its holder and the remedy', async () => {
     await listen(standard.marathon, '0.0.0.0');
     const site = await reserve(siteRequest('shifted'));
     const { 'console-apps': _, 'load-balancer-apps': __, ...atNodes } = standard;
