@@ -120,8 +120,8 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   it('a deployment fails with the reason when its app crashes', async () => {
     const cmd = 'echo DATABASE_URL is not set >&2; exit 3';
     await save('crash.json', JSON.stringify({ id: '/crash', cmd, cpus: 0.1, mem: 32, backoffFactor: 1 }));
+    onTestFinished(() => void shell.run('devcluster remove /crash'));
     shell.replay(block('crashingApp'));
-    await callJson(place, 'remove', '/crash');
   });
 
   it('removed data comes back from the trash', async () => {

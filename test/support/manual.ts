@@ -107,10 +107,11 @@ const varyingParts: readonly (readonly [RegExp, string])[] = [
   [/[\w-]+\.localhost:\d+/g, 'CLUSTER.localhost'],
   [/Cluster '[\w-]+'/g, 'Cluster NAME'],
   [/(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+Z)?/g, 'TIME'],
+  [/; next try in \d+ s$/, ''],
   [/ in [\d.]+ s$/, ' in SECONDS'],
   [/\.[\da-f]{8}\b/g, '.TASK'],
   // On a busy machine, an app may have been started again before the command reports its crash.
-  [/after \d+ starts(.*?)(; next try in \d+ s)?$/, 'after SEVERAL starts$1'],
+  [/after \d+ starts/, 'after SEVERAL starts'],
   [/(npx |node )?\S*\bdevcluster(\.js)? up$/, 'devcluster up'],
 ];
 
