@@ -12,7 +12,7 @@ export interface EngineConnection {
   prefix: Promise<string> | undefined;
 }
 
-/** An error answer of the engine, with its own message. */
+/** An error response from the Docker engine. The message is the engine's own. */
 export class EngineError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
@@ -21,13 +21,13 @@ export class EngineError extends Error {
   }
 }
 
-/** Newer versions omit fields that are needed here. */
+/** The newest API version to request. Later versions omit fields that are needed here. */
 const newestApi = '1.44';
-/** A busy engine may take long; one that doesn't answer for this long counts as down. */
+/** A busy engine may be slow. An engine that doesn't respond for this long counts as down. */
 export const answerMs = 120_000;
 
 export function connectionTo(socketPath: string): EngineConnection {
-  // A connection that is kept would fail once after the engine's restart; a new one to a local socket costs nothing.
+  // A kept-alive connection would fail once after the engine restarts, and connecting to a local socket is cheap.
   return { socketPath, agent: new Agent({ keepAlive: false }), prefix: undefined };
 }
 
@@ -56,7 +56,11 @@ interface CallOptions {
   timeoutMs?: number;
 }
 
-/** @returns the engine's answer, undefined if it is empty. @throws EngineError for an error answer */
+/**
+ * Sends a request to the engine.
+ * @returns the parsed JSON of the response; undefined if the body is empty
+ * @throws EngineError for an error response
+ */
 export async function call<T>(
   engine: EngineConnection,
   method: string,
@@ -89,7 +93,10 @@ interface StreamOptions {
   json?: unknown;
 }
 
-/** A streamed answer. @throws EngineError for an error answer */
+/**
+ * Sends a request whose response is read as a stream.
+ * @throws EngineError for an error response
+ */
 export async function stream(
   engine: EngineConnection,
   path: string,
@@ -118,7 +125,7 @@ export interface ContainerSummary {
   Labels: Record<string, string>;
 }
 
-/** The containers with these labels, also those that have ended. */
+/** Lists the containers with these labels, including those that have ended. */
 export async function listContainers(
   engine: EngineConnection,
   labels: Readonly<Record<string, string>>,

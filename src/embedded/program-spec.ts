@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { messageOf } from '../support/errors.ts';
 
 /**
- * Reads the settings of one of devcluster's own programs: JSON in a file, by the argument `FILE`, or in a variable, by
- * `--variable NAME`, as in containers.
- * @returns undefined if there are none, which is reported on stderr
+ * Reads the JSON settings of the node host or the port forwarder. The arguments are either `FILE`, or, in containers,
+ * `--variable NAME` for an environment variable.
+ * @returns undefined if the settings can't be read; the reason is then written to stderr
  */
 export function readProgramSpec<T>(program: string, [first, name = '']: readonly string[]): T | undefined {
   const from = first === '--variable' ? name : first;
@@ -14,7 +14,7 @@ export function readProgramSpec<T>(program: string, [first, name = '']: readonly
   }
   try {
     const text = first === '--variable' ? process.env[from] : readFileSync(from, 'utf8');
-    // Programs that this one starts don't need it.
+    // Child processes don't need the variable.
     if (first === '--variable') delete process.env[from];
     return JSON.parse(text ?? '') as T;
   } catch (error) {

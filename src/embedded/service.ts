@@ -5,25 +5,30 @@ import type { Network } from '../support/network.ts';
 import type { Scope } from '../support/scope.ts';
 import { withResolvers } from '../support/settle.ts';
 
-/** The surroundings of a service: the arguments and variables of the program that it replaces, never `process.env`. */
+/**
+ * What the node host passes to an embedded service. `argv` and `env` are those that the upstream program would get. The
+ * services of a node share one process, so they don't take their settings from `process.env`.
+ */
 export interface ServiceContext {
   argv: readonly string[];
   env: Readonly<Record<string, string>>;
   log: Logger;
-  /** For connections, sessions and elections. */
+  /** The clock for connections, sessions and elections. */
   clock: Clock;
-  /** For apps and frameworks: their delays, checks and time limits. The fixture may advance it. Default: `clock`. */
+  /**
+   * The clock for the delays, checks and time limits of apps and frameworks. Tests may advance it. Default: `clock`.
+   */
   appClock?: Clock;
   /** A number in [0, 1); the source of every random choice that a seed may make repeatable. */
   random: () => number;
-  /** For every outgoing connection. */
+  /** The service makes all connections through this network, so that a partition can be simulated. */
   network: Network;
   /**
-   * Makes exactly these ports of the node's tasks reachable from the laptop. Resolves when that is done, or impossible.
-   * Undefined if they are reachable anyway.
+   * Makes exactly these ports of the node's tasks reachable from the host machine. Resolves when they are open, or
+   * can't be opened. The hook is undefined if the ports are reachable anyway.
    */
   openTaskPorts?: (ports: readonly number[]) => Promise<void>;
-  /** The same for the load balancer's service ports. */
+  /** Like `openTaskPorts`, for the load balancer's service ports. */
   openServicePorts?: (ports: readonly number[]) => Promise<void>;
   /** Reports the ports of the node's tasks, now and whenever the agent opens others. */
   watchTaskPorts?: (listener: (ports: readonly number[]) => void) => Cancel;
@@ -43,7 +48,7 @@ export interface RunningService {
   readonly exited: Promise<ServiceExit>;
   /** Resolves once the service is ready: it listens and has joined its peers. */
   readonly ready: Promise<void>;
-  /** Stops it in order; resolves when everything it owned is closed. */
+  /** Stops the service gracefully, and resolves when everything that it owned is closed. */
   stop(): Promise<void>;
 }
 

@@ -4,8 +4,9 @@ import type { SocketLookup } from './socket-lookup.ts';
 import type { SocketOwner } from './socket-table.ts';
 
 /**
- * Asks the kernel for single sockets, one per line; Node.js doesn't support netlink, but Perl does. It uses no Perl
- * modules. A listening socket isn't what was asked for. Source: sock_diag(7), and inet_diag.h of Linux.
+ * This Perl script queries the kernel for one socket per input line, and prints its uid and inode, or an empty line.
+ * Node.js doesn't support netlink, but Perl does, without any modules. A listening socket (state 10) doesn't count as a
+ * match. Source: sock_diag(7), and inet_diag.h of Linux.
  */
 const script = `
   $| = 1;
@@ -45,7 +46,7 @@ export function createNetlinkLookup(perl: string, inTable: SocketLookup): Netlin
     env: { PATH: process.env.PATH },
   });
   const { stdin, stdout } = child;
-  // It ends when this process does, which closes its input.
+  // The child ends with this process, because its input is closed then.
   for (const held of [child, stdin, stdout] as { unref?(): void }[]) held?.unref?.();
   const end = () => {
     child = undefined;

@@ -1,14 +1,17 @@
 import type { NetlinkLookup } from './netlink-lookup.ts';
 import { createSocketLookup, readSystemTable, type SocketLookup } from './socket-lookup.ts';
 
-/** About 1000 rows. Reading more for each connection costs more than a small process that asks for single ones. */
+/**
+ * This length is about 1000 rows. Reading more for each connection costs more than a helper process that queries single
+ * sockets.
+ */
 const longTable = 150_000;
-/** How long that process stays without being used. By then, connections that were closed are no longer in the table. */
+/** The helper process ends after being idle for this long. By then, closed connections have left the table. */
 const idleMs = 60_000;
 
 /**
- * Finds sockets in the system's table for as long as that is short, which it is on most machines. While it is long, as
- * after a load test, the kernel is asked for single sockets.
+ * Finds sockets in the system's table as long as the table is short, which it is on most machines. While it is long, as
+ * after a load test, single sockets are queried by netlink.
  * @param perl without it, everything is looked up in the table
  */
 export function createOwnLookup(perl = 'perl', readTable = readSystemTable): SocketLookup {

@@ -19,12 +19,15 @@ export interface OwnerAccessOptions {
   fromWindows?: boolean;
 }
 
-/** The result of looking at the other end's socket: admitted, refused, or depending on which process has it. */
+/**
+ * What the client's socket says about a connection. `gone`: the socket is closed. `untraced`: no local socket was
+ * found. `other-user`: the connection is only admitted if a task of the cluster holds the socket.
+ */
 export type Verdict = 'admitted' | 'gone' | 'untraced' | 'other-user';
 
 /**
- * Decides by the socket at the other end. If that is closed, the connection is refused, since its owner isn't known any
- * more.
+ * Classifies a connection by the client's socket. A closed socket is never admitted, since its owner is no longer
+ * known.
  * @param owner.uid the user who may connect
  */
 export function judge(socket: SocketOwner | undefined, owner: { uid: number; fromWindows: boolean }): Verdict {
@@ -34,8 +37,8 @@ export function judge(socket: SocketOwner | undefined, owner: { uid: number; fro
 }
 
 /**
- * Admits the owner's processes, root's, and the cluster's own tasks. Each node has one; each service gets an admission
- * with its own log, which reports only the first refusal for each user.
+ * Admits connections from the cluster's owner, from root, and from the cluster's own tasks. A node calls this once.
+ * @returns a function that creates the check for one service, which logs only the first rejection of each user
  */
 export function createOwnerAccess(options: OwnerAccessOptions): (log: Logger) => Admission {
   const lookup = options.lookup ?? createOwnLookup();
@@ -65,8 +68,8 @@ export function createOwnerAccess(options: OwnerAccessOptions): (log: Logger) =>
 }
 
 /**
- * Whether this is a Linux in Windows that shares its loopback address: connections from Windows have no socket here.
- * Only one user is logged in on such a machine.
+ * Whether this is WSL with mirrored networking, which shares its loopback address with Windows. Connections from
+ * Windows have no socket here. Only one user is logged in on such a machine.
  */
 function isMirroredWsl(): boolean {
   try {

@@ -13,8 +13,8 @@ interface Question {
 }
 
 /**
- * Answers all waiting lookups with one read of the table, which always takes milliseconds. A read that is already
- * running doesn't count for a new lookup: it may have passed the place of its row.
+ * Looks up sockets in the tables of /proc/net. A read of a table always takes milliseconds, so all waiting lookups
+ * share one. A new lookup doesn't use a read that is already running, since that read may have passed its row.
  * @param readTable the text of a table; a rejection counts as an empty one
  */
 export function createSocketLookup(readTable: (table: SocketTable) => Promise<string> = readSystemTable): SocketLookup {
@@ -24,7 +24,7 @@ export function createSocketLookup(readTable: (table: SocketTable) => Promise<st
   const look = async () => {
     looking = true;
     while (waiting.length > 0) {
-      // Simultaneous connections are announced one after the other.
+      // Simultaneous connections are reported one after the other, so wait until all of them are in the batch.
       await setImmediate();
       const asked = waiting;
       waiting = [];
@@ -42,7 +42,7 @@ export function createSocketLookup(readTable: (table: SocketTable) => Promise<st
 
 async function answerAll(asked: readonly Question[], readTable: (table: SocketTable) => Promise<string>) {
   let open = asked;
-  // Twice: the system may skip a row when others near it disappear during the read.
+  // Each table is read up to twice, since the system may skip a row when others near it disappear during the read.
   for (const table of [...socketTables, ...socketTables]) {
     if (open.length === 0) return;
     const keyed = open.map((question) => ({ question, key: rowKey(table, question.remote, question.local) }));

@@ -15,8 +15,8 @@ export interface SocketOwner {
 }
 
 /**
- * The beginning of a table's row, after its number, for the socket at `from` that is connected to `to`. Both ends must
- * match, since sockets to different places can share an address and port.
+ * Returns how the row of the socket at `from` that is connected to `to` begins, after the row's number. Both ends must
+ * match, since sockets with different peers can share an address and port.
  */
 export function rowKey(table: SocketTable, from: Endpoint, to: Endpoint): string {
   const end = ({ address, port }: Endpoint) =>

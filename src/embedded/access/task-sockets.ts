@@ -7,12 +7,11 @@ import { isAlive } from '../../support/process.ts';
 import { listProcesses, membersOf } from '../../support/process-tree.ts';
 
 /**
- * Finds out whether a socket belongs to a task of the cluster that runs as another user. That is decided by what no
- * process can choose for itself: descent from the task's first process, or membership of its session. One scan answers
- * all questions that wait for it, since scanning all processes takes milliseconds and any user can cause it by
- * connecting.
+ * Finds out whether a socket belongs to a task of the cluster that runs as another user. A process counts as a task's
+ * by what it can't choose for itself: descent from the task's first process, or membership of its session. All waiting
+ * lookups share one scan, since scanning all processes takes milliseconds, and any user can cause a scan by connecting.
  * @param nodesDir the folder with all nodes of the cluster
- * @returns its answer never rejects
+ * @returns a function that takes a socket's inode, and never rejects
  */
 export function createTaskSockets(nodesDir: string): (inode: number) => Promise<boolean> {
   let last: Promise<unknown> = Promise.resolve();
@@ -38,7 +37,7 @@ async function socketsOfTasks(nodesDir: string): Promise<Set<string>> {
   if (leaders.length === 0) return held;
   for (const process of membersOf(await listProcesses([]), { leaders })) {
     const files = await openFiles(process.pid);
-    // Checked again: by now another process may have the pid.
+    // The process is checked again, since another one may have its pid by now.
     if (isAlive(process)) for (const file of files) held.add(file);
   }
   return held;

@@ -20,14 +20,16 @@ import { createSocketLookup } from '../access/socket-lookup.ts';
 import { createNodePorts, type NodePorts } from './node-ports.ts';
 
 export interface PortForwarder {
-  /** Closes all ports and connections. The program itself doesn't call this: when it ends, the system closes them. */
+  /** Closes all ports and connections. Only tests call this: when the program ends, the system closes them. */
   close(): void;
 }
 
 /**
- * Opens the cluster's ports on this machine's own addresses, and forwards the connections of the cluster's owner. Resolves
- * when the ports of all services were tried.
- * @param report called then, and at each change
+ * Starts the port forwarder of a cluster in Docker. It opens the nodes' ports on the host machine, and forwards
+ * connections of the cluster's owner to the nodes' containers. Each node host connects to it by a unix socket, to
+ * report the ports of its tasks and to ask whether a connection may be served. Resolves after the first attempt to open
+ * every service's port.
+ * @param report is called after that attempt, and whenever a port fails to open or recovers
  */
 export async function startForwarder(
   spec: ForwarderSpec,
@@ -55,13 +57,10 @@ export async function startForwarder(
   );
   const answer = async (question: ForwarderQuestion, host: Socket): Promise<ForwarderAnswer> => {
     const { id, node } = question;
-    if ('taskPorts' in question)
-      return {
-        id,
-        problems: (await nodes.get(node)?.tell(host, question.taskPorts, question.servicePorts ?? [])) ?? [
-          `there is no node '${node}'`,
-        ],
-      };
+    if ('taskPorts' in question) {
+      const problems = await nodes.get(node)?.tell(host, question.taskPorts, question.servicePorts ?? []);
+      return { id, problems: problems ?? [`there is no node '${node}'`] };
+    }
     const { from, to } = question;
     return { id, admitted: (await dialler.hasDialled(from)) || (await admission.admit(to, from)) };
   };
@@ -89,14 +88,16 @@ function createAdmission({ owner, perl }: ForwarderSpec, log: Logger): { admit: 
 interface Node {
   services: NodePorts;
   tasks: NodePorts;
-  /** Opens the ports that stay open even without the node's host: clients then find out that the node is down. */
+  /**
+   * Opens the ports that are open even before the node's host connects, so that clients find out that the node is down.
+   */
   begin(): Promise<unknown>;
   /**
-   * Call it when the node's host has connected, or its tasks' ports have changed. @returns why some of them can't be
-   * opened
+   * Opens the node's ports after its host has connected, or has reported other task ports.
+   * @returns the reasons why some ports can't be opened
    */
   tell(host: Socket, taskPorts: readonly number[], servicePorts: readonly number[]): Promise<string[]>;
-  /** Call it when any host has disconnected. */
+  /** Closes the ports that depend on the node's host, if the socket that has disconnected belongs to this node. */
   left(host: Socket): void;
 }
 
@@ -141,8 +142,8 @@ function createNode(
 }
 
 /**
- * Service ports are opened at the node's loopback address, so that several clusters can have the same ones. Of nodes that
- * share an address, the first gets them.
+ * Service ports are opened at the node's loopback address, so that several clusters can use the same ports. If several
+ * nodes share an address, only the first of them gets the service ports.
  */
 function listServicePortForwards(
   node: ForwardedNode,
@@ -158,7 +159,10 @@ function listServicePortForwards(
     .map((port) => ({ protocol: 'tcp', at: { address: host, port }, to: () => ({ address: node.address, port }) }));
 }
 
-/** Records the connections that the forwarder makes, since nodes ask who they come from. */
+/**
+ * Records the forwarder's own connections to the nodes. Their clients were checked already, so a node that asks about
+ * one of these connections may serve it.
+ */
 function createDialler(network: Network): {
   connect: Network['connect'];
   hasDialled(from: Endpoint): Promise<boolean>;
@@ -176,7 +180,7 @@ function createDialler(network: Network): {
       return socket;
     },
     async hasDialled(from) {
-      // The node may notice the connection first.
+      // The node's request may arrive before the 'connect' event of our own socket.
       await setImmediate();
       return ends.has(text(from));
     },

@@ -2,24 +2,27 @@ import type { Cancel } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import { type ForwardOptions, openForward, type PortForward } from '../../support/port-forward.ts';
 
-/** The ports of a node that are open on the laptop. */
+/** The ports that the forwarder has opened on the host machine for one node. */
 export interface NodePorts {
-  /** Opens and closes ports until just the wanted ones are open. @returns why some can't be opened yet; they are retried */
+  /**
+   * Opens and closes ports until exactly these are open.
+   * @returns the reasons why some can't be opened yet; those ports are retried
+   */
   set(wanted: readonly PortForward[]): Promise<string[]>;
-  /** Why some of the wanted ports can't be opened at the moment. */
+  /** Returns the reasons why some of the desired ports can't be opened at the moment. */
   problems(): string[];
   /** Whether this node has opened the port with this key, or is about to. */
   holds(key: string): boolean;
 }
 
 interface OpenPort {
-  /** Resolves after the first attempt. */
+  /** Resolves after the first attempt to open the port. */
   tried: Promise<void>;
   problem: string | undefined;
   close(): void;
 }
 
-/** How often to retry: the program that has the port may need it only for a moment. */
+/** A port that is in use is retried at this interval, since the other program may need it only for a moment. */
 const againMs = 1_000;
 
 /**

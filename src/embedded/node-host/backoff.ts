@@ -1,13 +1,12 @@
-/** A service that ran for this long was fine; its next exit counts as the first. */
+/** A service that ran for this long counts as stable, so its next exit gets the shortest delay again. */
 const steadyMs = 5_000;
 const firstMs = 10;
 const secondMs = 100;
 const longestMs = 5_000;
 
 /**
- * How long to wait before a service that ended by itself is started again. After the first exit that is next to
- * nothing, since leaders exit when they lose leadership. It doubles while the service keeps exiting soon after its
- * start.
+ * Returns how long to wait before restarting a service that has exited by itself. The first delay is minimal, since
+ * leaders exit whenever they lose leadership. The delay doubles while the service keeps exiting soon after its start.
  * @param previousMs the wait before the run that just ended; undefined for the first run
  * @param ranMs how long that run took
  */

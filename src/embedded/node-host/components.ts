@@ -1,7 +1,7 @@
 import type { Component } from '../../protocols/components.ts';
 import type { StartService } from '../service.ts';
 
-/** Loads each component's code; a node only loads that of its own services. */
+/** A loader for the code of each component. A node only loads the components that it runs. */
 export type LoadComponent = Readonly<Record<Component, () => Promise<StartService>>>;
 
 export const loadComponent: LoadComponent = {

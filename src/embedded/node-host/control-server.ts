@@ -4,7 +4,10 @@ import type { ClockStatus, ControlEvent, HostStatus, ServiceAction, ServiceStatu
 import { createHttpServer, HttpError, type HttpServer, handled } from '../../support/http-server.ts';
 import type { Logger } from '../../support/logger.ts';
 
-/** A month: timers can't be longer, and periodic work would take too long to catch up. */
+/**
+ * The clock can be advanced by a month at most: timers can't be longer, and periodic work would take too long to catch
+ * up.
+ */
 const longestAdvanceMs = 30 * 24 * 3600_000;
 
 /** The operations behind the control socket. */
@@ -21,7 +24,7 @@ export interface ControlServer extends HttpServer {
   publish(event: ControlEvent): void;
 }
 
-/** The server for the protocol in protocols/control.ts. */
+/** Creates the HTTP server of a node's control socket. protocols/control.ts describes its routes. */
 export function createControlServer(node: Controlled, log: Logger): ControlServer {
   const readers = new Set<ServerResponse>();
   const server = createHttpServer({

@@ -1,3 +1,4 @@
+/** Creates the file of a node's control socket, so that only the cluster's owner can open it. */
 import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../../support/errors.ts';
@@ -24,7 +25,7 @@ export async function openSocket(server: HttpServer, socket: string): Promise<vo
 export function socketReopener(server: HttpServer, socket: string, log: Logger): () => Promise<void> {
   const reopen = async () => {
     if (existsSync(socket)) return;
-    // First, since closing removes whatever has the path.
+    // The server is closed first, since closing it would remove the new socket file.
     await server.close();
     await openSocket(server, socket);
     log.warn('the control socket was removed, and is open again');

@@ -1,14 +1,17 @@
 import type { Crash } from '../../protocols/control.ts';
 
-/** The delay before each restart in a row. They are short, since masters replace the tasks of an agent that is away. */
+/**
+ * The delays before consecutive restarts of a crashed node host. They are short, since masters replace the tasks of an
+ * unreachable agent.
+ */
 const restartDelaysMs = [0, 100, 500, 1_000, 2_000];
-/** A host that ran for this long has all restarts again. */
+/** After a host has run for this long, the count of consecutive crashes starts over. */
 const steadyMs = 60_000;
-/** A record with the error has to fit into one block of a disk. */
+/** The error is shortened to this length, so that the pid file that stores it fits into one disk block. */
 const longestError = 400;
 
 /**
- * Counts an internal error.
+ * Creates the record of a crash, with the number of consecutive crashes.
  * @param before the crash after which this host was started
  * @param ranMs how long this host ran
  */
@@ -20,7 +23,7 @@ export function nextCrash(before: Crash | undefined, error: string, ranMs: numbe
   };
 }
 
-/** How long to wait before the node is restarted; undefined: it has crashed too often. */
+/** Returns how long to wait before the node is restarted, or undefined if it has crashed too often. */
 export function restartDelay({ count }: Crash): number | undefined {
   return restartDelaysMs[count - 1];
 }

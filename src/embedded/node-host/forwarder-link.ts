@@ -4,20 +4,22 @@ import type { Cancel, Clock } from '../../support/clock.ts';
 import type { Logger } from '../../support/logger.ts';
 import type { Endpoint } from '../../support/network.ts';
 
-/** A node host's connection to its cluster's port forwarder, renewed whenever it breaks. */
+/** A node host's connection to its cluster's port forwarder. It reconnects whenever it breaks. */
 export interface ForwarderLink {
-  /** Opens the current ports of the node's tasks, and closes others; resolves when that is done, or impossible. */
+  /** Has the forwarder open exactly these task ports. Resolves when they are open, or can't be opened. */
   openTaskPorts(ports: readonly number[]): Promise<void>;
-  /** The same for the load balancer's service ports. */
+  /** Like `openTaskPorts`, for the load balancer's service ports. */
   openServicePorts(ports: readonly number[]): Promise<void>;
-  /** Whether to serve a connection from outside of the cluster's network; without an answer, it is refused. */
+  /** Asks whether to serve a connection from outside the cluster's network. Without a response, the result is false. */
   admits(local: Endpoint, remote: Endpoint): Promise<boolean>;
   close(): void;
 }
 
 type Question<T = ForwarderQuestion> = T extends unknown ? Omit<T, 'id' | 'node'> : never;
 
-/** The forwarder starts at the same time as the nodes, and restarts with Docker. */
+/**
+ * Failed connections are retried, since the forwarder starts at the same time as the nodes, and restarts with Docker.
+ */
 const againMs = 100;
 const answerMs = 5_000;
 
@@ -76,7 +78,7 @@ export function connectForwarder(options: {
   return {
     async openTaskPorts(ports) {
       taskPorts = ports;
-      // Otherwise the ports are sent after connecting; tasks don't wait for that.
+      // Without a connection, the ports are sent after connecting, and tasks don't wait for that.
       if (!socket.connecting && socket.writable) await sendPorts();
     },
     async openServicePorts(ports) {

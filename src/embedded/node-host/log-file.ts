@@ -26,7 +26,8 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
 
   const rotate = () => {
     rmSync(`${path}.${keep}`, { force: true });
-    // Before the others are renamed: otherwise each failed attempt would push one more of them out.
+    // The new file is opened before the old ones are renamed. Otherwise each failed attempt would delete one more old
+    // file.
     const next = openSync(`${path}.new`, 'a', 0o600);
     for (let i = keep - 1; i >= 0; i--) {
       try {

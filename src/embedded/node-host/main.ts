@@ -1,43 +1,46 @@
-import { components } from '../../protocols/components.ts';
-import { ControlError, createControlClient, type HostSpec, serviceActions } from '../../protocols/control.ts';
+/**
+ * The entry point of the node host, the program that runs all services of one node in one process. Users don't run it;
+ * devcluster starts it in one of these modes:
+ *
+ *   node-host FILE                runs the node that the JSON in FILE describes
+ *   node-host --variable NAME     does the same with the JSON in an environment variable, as in containers
+ *   node-host --alone             runs a single service without a node: the console for another Marathon
+ *   node-host --control SOCKET …  sends one request to a running node host
+ *   node-host --write-cache FILE  runs no service: the bundle's loader calls `loadAll` and stores V8's code cache
+ */
+import type { HostSpec } from '../../protocols/control.ts';
 import { systemClock } from '../../support/clock.ts';
-import { messageOf } from '../../support/errors.ts';
 import { readProgramSpec } from '../program-spec.ts';
 import { loadComponent } from './components.ts';
+import { runControlCommand } from './control-command.ts';
 import { serve } from './process.ts';
 import { runStandalone } from './standalone.ts';
 
-/** Loads the code of every component: for the build, which stores the compiled code. */
+const usageErrorCode = 2;
+
+/** Loads the code of every service, so that the code cache includes it. The bundle's loader calls this by name. */
 export async function loadAll(): Promise<void> {
   for (const load of Object.values(loadComponent)) await load();
 }
 
-const [, , unitFile, ...rest] = process.argv;
-/** Advancing the clock of apps by much may take long. */
-const controlTimeoutMs = 60_000;
-if (unitFile === '--alone') void runStandalone(loadComponent);
-else if (unitFile === '--control') void control(rest).then((code) => (process.exitCode = code));
-else if (unitFile !== '--write-cache') {
-  const spec = readProgramSpec<HostSpec>('node-host', process.argv.slice(2));
-  if (spec) void serve(spec, loadComponent, systemClock);
-  else process.exitCode = 2;
-}
-
-/** `--control SOCKET …`: a client for a host's control socket, for containers where only this program can reach it. */
-async function control([socket = '', what = '', action = '']: readonly string[]): Promise<number> {
-  const client = createControlClient(socket, controlTimeoutMs);
-  const component = components.find((known) => known === what);
-  const doing = serviceActions.find((known) => known === action);
-  try {
-    if (what === 'advance' && Number(action) > 0) await client.advance(Number(action));
-    else if (component && doing) await client.act(component, doing);
-    else {
-      process.stderr.write('usage: node-host --control SOCKET (COMPONENT start|stop|restart | advance MS)\n');
-      return 2;
-    }
-    return 0;
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n`);
-    return error instanceof ControlError && error.status === 404 ? 5 : 1;
+async function main(args: readonly string[]): Promise<void> {
+  switch (args[0]) {
+    case '--alone':
+      return runStandalone(loadComponent);
+    case '--control':
+      process.exitCode = await runControlCommand(args.slice(1));
+      return;
+    case '--write-cache':
+      return;
+    default:
+      return runNode(args);
   }
 }
+
+async function runNode(args: readonly string[]): Promise<void> {
+  const spec = readProgramSpec<HostSpec>('node-host', args);
+  if (spec) await serve(spec, loadComponent, systemClock);
+  else process.exitCode = usageErrorCode;
+}
+
+void main(process.argv.slice(2));

@@ -8,7 +8,10 @@ import { readStat } from '../../support/process.ts';
 const graceMs = 3_000;
 const lookMs = 20;
 
-/** Tells the node's next agent that its tasks were stopped: one that exits with 0 on SIGTERM hasn't ended by itself. */
+/**
+ * Records for the agent's next run that its tasks were stopped with the node. Otherwise a task that exits with 0 on
+ * SIGTERM would seem to have finished by itself.
+ */
 export async function noteStopOfTasks({ services }: Pick<HostSpec, 'services'>): Promise<void> {
   const flag = '--work_dir=';
   const workDir = services
@@ -17,7 +20,10 @@ export async function noteStopOfTasks({ services }: Pick<HostSpec, 'services'>):
   if (workDir) await noteStop(workDir.slice(flag.length));
 }
 
-/** Ends all processes of this PID namespace except the first: in a node's container they are its tasks. */
+/**
+ * Ends all processes of this PID namespace except PID 1 and this one. In a node's container, these are the node's
+ * tasks.
+ */
 export async function endOtherProcesses(clock: Clock): Promise<void> {
   if (process.platform !== 'linux' || otherProcesses().length === 0) return;
   signalAll('SIGTERM');

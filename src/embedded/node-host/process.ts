@@ -14,18 +14,18 @@ const internalError = 70;
 /** The state of this process. */
 interface Serving {
   readonly spec: HostSpec;
-  /** Only if the node's last host crashed. */
+  /** The handover is only defined if the node's previous host crashed. */
   readonly handover: Handover | undefined;
   readonly freeDescriptors: () => void;
   host: Host | undefined;
-  /** Whether it was asked to stop. */
+  /** Whether a signal has asked the process to stop. */
   ending: boolean;
 }
 
 /**
- * Makes this process a node's host. SIGTERM and SIGINT stop it in order with exit code 0, a second one at once. An
- * unhandled error is logged and ends it with code 70, and another host takes over. SIGHUP opens the control socket again
- * if it was removed.
+ * Runs a node in this process, and handles signals and crashes. SIGTERM or SIGINT stops the node gracefully with exit
+ * code 0, and a second signal exits at once. An unhandled error is logged and ends the process with code 70, and a new
+ * host process takes over. SIGHUP opens the control socket again if it was removed.
  */
 export async function serve(spec: HostSpec, load: LoadComponent, clock: Clock): Promise<void> {
   process.title = `devcluster: ${spec.cluster} ${spec.node}`;
@@ -47,7 +47,7 @@ export async function serve(spec: HostSpec, load: LoadComponent, clock: Clock): 
   }
 }
 
-/** A container ends with its host, and Docker restarts it with the same files. */
+/** In a container, Docker restarts a crashed host with the same files, so the crash is read from the pid file. */
 function leftInContainer({ pidFile }: HostSpec): Handover | undefined {
   const record = readHostRecord(pidFile);
   return record?.end === 'crashed' && record.crash ? { crash: record.crash, state: undefined } : undefined;
@@ -63,7 +63,10 @@ function end(serving: Serving, signal: NodeJS.Signals): void {
   );
 }
 
-/** Synchronous: nothing else may run after an unhandled error. */
+/**
+ * Logs a crash, starts a successor if possible, and exits. It is synchronous, since nothing else may run after an
+ * unhandled error.
+ */
 function fail(serving: Serving, what: string, error: unknown): never {
   const { spec, host, handover } = serving;
   const log = host?.log ?? createLogger((line) => process.stderr.write(line), 'host');
@@ -85,7 +88,7 @@ function fail(serving: Serving, what: string, error: unknown): never {
 /** @returns why the node isn't restarted; undefined if it is */
 function restart({ spec, host, handover, ending }: Serving, crash: Crash): string | undefined {
   if (ending) return 'it was asked to stop';
-  // The command that starts a node reports that, and another attempt would fail in the same way.
+  // The command that started the node reports this failure, and another attempt would fail in the same way.
   if (!host && !handover) return 'it has never run';
   if (restartDelay(crash) === undefined) return `it has crashed ${crash.count} times in a row`;
   try {

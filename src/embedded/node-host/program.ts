@@ -8,18 +8,20 @@ import type { Network } from '../../support/network.ts';
 import { retry } from '../../support/retry.ts';
 import type { ServiceExit, StartService } from '../service.ts';
 
-/** The time between SIGTERM and SIGKILL; shorter than the supervisor waits for any service. */
+/** The time between SIGTERM and SIGKILL. It is shorter than the supervisor's timeout for stopping a service. */
 const graceMs = 3_000;
-/** A server that has accepted a connection but isn't ready yet may never answer. */
+/** The readiness probe needs a timeout: a server that isn't ready may accept a connection and never respond. */
 const answerMs = 1_000;
-/** How many of its last lines to search for the reason of an exit: a Java stack trace has some thirty lines. */
+/**
+ * This many of the program's last lines are searched for the reason of an exit. A Java stack trace has about thirty.
+ */
 const lastLines = 60;
 /** Longer lines of a program's output are split. */
 const longestLine = 64 << 10;
 
 /**
- * The start function for a real program as one of the node's services: it is a child in the host's own process group,
- * so that it always belongs to the node, and gets only the service's own variables.
+ * Wraps an upstream ZooKeeper program as one of the node's services. The program is a child in the host's own process
+ * group, so that it always belongs to the node, and gets only the service's own environment variables.
  * @param write gets whole lines of the program's output, for the service's log file
  */
 export function programStart(program: HostedProgram, write: (line: string) => void): StartService {
@@ -48,7 +50,7 @@ export function programStart(program: HostedProgram, write: (line: string) => vo
     const over = new AbortController();
     void ended.then(() => over.abort());
     const ready = untilServing(program, network, over.signal);
-    // If the program ends before it was ready, there may be no listener any more.
+    // If the program ends before it is ready, nobody may be left to handle the rejection.
     ready.catch(() => {});
     let stopping: Promise<void> | undefined;
     return {
@@ -90,7 +92,10 @@ function exitOf({ exitCode, signalCode }: ChildProcess, last: readonly string[])
   return { code: exitCode ?? 1, reason: `the program ${how}${complaint ? `: ${complaint}` : ''}` };
 }
 
-/** An exception says more than a line that only reports an error. */
+/**
+ * Finds the line that best explains a failure: the last exception or, failing that, the last line that reports an
+ * error.
+ */
 export function complaintIn(lines: readonly string[]): string | undefined {
   return (
     lines.findLast((line) => /^(Caused by: )?[\w.$]+(Exception|Error)\b/.test(line)) ??

@@ -3,7 +3,10 @@ import type { ControlEvent, NumberedEvent, NumberedStatus, ServiceStatus } from 
 import { writeFileAtomicSync } from '../../support/files.ts';
 import type { LogStream } from './stream-log.ts';
 
-/** Reports events to a runtime that can't reach the control socket: by a file, and by a line for each event. */
+/**
+ * Reports the events of services to a runtime that can't reach the control socket, such as Docker's. Each event updates
+ * a status file, and is written to a stream as one JSON line.
+ */
 export interface Reporter {
   report(event: ControlEvent): void;
 }
@@ -31,7 +34,7 @@ export function createReporter(path: string, events: LogStream, services: () => 
     try {
       write();
     } catch {
-      // The disk is full, or no file can be opened. There may be no further event when that is over.
+      // The disk is full, or no file can be opened. A timer retries, since no further event may come to do so.
       retry = setTimeout(update, retryMs).unref();
     }
   };

@@ -2,7 +2,7 @@ import { write, writeSync } from 'node:fs';
 import { systemCode } from '../../support/errors.ts';
 import type { LogFile } from './log-file.ts';
 
-/** The limit for lines that the reader hasn't read yet. */
+/** At most this many characters are buffered while the reader doesn't read. */
 const mostPending = 4 << 20;
 
 /** The common destination of several logs. */
@@ -16,9 +16,9 @@ export interface LogStream {
 }
 
 /**
- * A log to a file descriptor that another process reads, such as Docker for a container. While nobody reads, for
- * instance during a restart of Docker, the node's services continue: only a thread is blocked, and lines beyond the
- * limit are counted.
+ * Creates a log that writes to a file descriptor that another process reads, such as Docker for a container. While
+ * nobody reads, for instance during a restart of Docker, the node's services continue: only a worker thread is blocked,
+ * and lines beyond the limit are dropped and counted.
  */
 export function createLogStream(fd: number): LogStream {
   let pending = '';

@@ -1,3 +1,4 @@
+/** Restarts a node after a crash: the crashing host starts a successor process, and hands its state over. */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
@@ -22,13 +23,19 @@ export interface Handover {
   state: NodeState | undefined;
 }
 
-/** Has the handover; no file does, since the disk may be full. It is compressed: a partition may list many ports. */
+/**
+ * The handover is passed in this environment variable and not in a file, since the disk may be full. It is compressed,
+ * because a partition may list many ports.
+ */
 const variable = 'DEVCLUSTER_HANDOVER';
 
-/** Enough for a child's pipes, the pid file, and for what other threads open meanwhile. */
+/** This many descriptors are enough for a child's pipes, the pid file, and what other threads open meanwhile. */
 const reservedDescriptors = 12;
 
-/** Holds file descriptors for a crash at the limit of open files. @returns a function that frees them */
+/**
+ * Reserves file descriptors, so that a host that crashes at the limit of open files can still start its successor.
+ * @returns a function that frees them
+ */
 export function reserveDescriptors(): () => void {
   const held = Array.from({ length: reservedDescriptors }, () => valueOr(() => openSync('/dev/null', 'r'), [])).flat();
   return () => {
@@ -37,8 +44,9 @@ export function reserveDescriptors(): () => void {
 }
 
 /**
- * Starts the next host of this node, which waits until this process has ended. It is put into the pid file first, and
- * only then confirmed. So whoever kills this host either finds the next one in that file, or the next one exits.
+ * Starts the host that replaces this crashed one. The successor waits until this process has ended. It is written to
+ * the pid file first, and only then confirmed by a line on its stdin. So a command that kills this host either finds
+ * the successor in the pid file, or the successor exits unconfirmed.
  * @throws if it can't be started
  */
 export function startSuccessor({ pidFile, controlSocket }: HostSpec, handover: Handover): void {
@@ -54,7 +62,7 @@ export function startSuccessor({ pidFile, controlSocket }: HostSpec, handover: H
   try {
     writeHostRecord(pidFile, { ...identity, controlSocket, starting: true, crash: handover.crash });
   } catch {
-    // Commands find it by its control socket.
+    // Without the pid file, commands find the successor by its control socket.
   }
   child.stdin.write('\n');
 }

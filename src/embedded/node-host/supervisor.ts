@@ -6,12 +6,15 @@ import type { Network } from '../../support/network.ts';
 import { type PortHooks, type RunningService, type ServiceExit, StartError, type StartService } from '../service.ts';
 import { nextRestartDelay } from './backoff.ts';
 
-/** One service of the node, kept running. */
+/** Keeps one service of the node running, by restarting it whenever it exits. */
 export interface Supervisor {
   status(): ServiceStatus;
-  /** Starts it unless it is running; resolves when the start has succeeded or failed (then it is retried). */
+  /**
+   * Starts the service unless it is running. Resolves when the start has succeeded or failed; a failed start is
+   * retried.
+   */
   start(): Promise<void>;
-  /** Stops it, and doesn't restart it; resolves when it has closed everything. */
+  /** Stops the service until the next `start`. Resolves when the service has closed everything. */
   stop(): Promise<void>;
   /** Blocks connections to these destinations, now and after every restart. */
   cut(destinations: readonly string[]): void;
@@ -47,7 +50,7 @@ interface Supervised {
   readonly options: SupervisorOptions;
   state: ServiceState;
   exits: number;
-  /** Whether it was last asked to run. */
+  /** Whether the last request was to start the service, and not to stop it. */
   wanted: boolean;
   destinations: readonly string[];
   /** The current run; events of earlier ones are ignored. */

@@ -27,7 +27,7 @@ function fakeSystem() {
 }
 
 describe('looking up sockets', () => {
-  it('answers 500 simultaneous lookups with one read', async () => {
+  it('resolves 500 simultaneous lookups with one read', async () => {
     const system = fakeSystem();
     const lookup = createSocketLookup(system.readTable);
     const ports = Array.from({ length: 500 }, (_, i) => 20_000 + i);

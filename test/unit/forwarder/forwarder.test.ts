@@ -133,7 +133,7 @@ test('a fixed port that two nodes have is no problem, and leads to the second on
   await expect.poll(() => ask(task), { timeout: 10_000 }).toBe(secondAddress);
 });
 
-test('a node learns which user a connection from the laptop belongs to', async () => {
+test('a node learns which user a connection from the host machine belongs to', async () => {
   const node = link();
   const client = connect(service, nodeAddress);
   await once(client, 'connect');

@@ -125,7 +125,7 @@ describe('the control socket of a host', () => {
     expect((await client.status()).cut).toEqual(['127.1.2.3']);
   });
 
-  it('refuses invalid requests', async () => {
+  it('rejects invalid requests', async () => {
     const post = async (path: string, body: string) =>
       (await httpCall(`http://localhost${path}`, { method: 'POST', body, socketPath: socket })).status;
     expect(await post('/peers/cut', 'no json')).toBe(400);
@@ -150,7 +150,7 @@ describe('the control socket of a host', () => {
     expect(await readFile(join(folder, 'logs/host.log'), 'utf8')).not.toContain('hello');
   });
 
-  it('renews the time of files that must not be tidied away', async () => {
+  it('touches the files that cleaners of temporary folders must not remove', async () => {
     const kept = join(folder, 'claim.json');
     await writeFile(kept, '');
     await utimes(kept, 1, 1);

@@ -55,7 +55,7 @@ describe('a log file', () => {
     expect(readFileSync(path, 'utf8')).toHaveLength(51);
   });
 
-  it.skipIf(skipped(existsSync('/dev/full'), 'a log without room', 'there is no /dev/full'))(
+  it.skipIf(skipped(existsSync('/dev/full'), 'a log on a full disk', 'there is no /dev/full'))(
     "doesn't affect its writer when the disk is full",
     () => {
       const log = createLogFile('/dev/full');

@@ -50,7 +50,7 @@ async function pidSaid(): Promise<ProcessIdentity> {
   return identify(Number(lines[0]!.split(' ')[1]))!;
 }
 
-describe('a real program as a service', () => {
+describe('an upstream program as a service', () => {
   it('gets the arguments and variables of the service, but none of the host', async () => {
     const service = await run('console.log(JSON.stringify([process.argv.slice(1), process.env]))', ['zoo.cfg'], {
       A: 'b',

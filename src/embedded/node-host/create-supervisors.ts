@@ -1,0 +1,105 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { Access, ControlEvent, HostSpec } from '../../protocols/control.ts';
+import type { Logger } from '../../support/logger.ts';
+import { type Admission, createNetwork } from '../../support/network.ts';
+import { createPeerKeys } from '../../support/peer-keys.ts';
+import { seededRandom } from '../../support/random.ts';
+import { createNetworkAccess } from '../access/network-access.ts';
+import { createOwnerAccess } from '../access/owner-access.ts';
+import type { LoadComponent } from './components.ts';
+import type { ControlServer } from './control-server.ts';
+import { connectForwarder, type ForwarderLink } from './forwarder-link.ts';
+import { type HostContext, listServiceStatuses } from './host-context.ts';
+import { createPortHooks } from './port-hooks.ts';
+import { programStart } from './program.ts';
+import { createReporter } from './status-file.ts';
+import { createLogStream } from './stream-log.ts';
+import { supervise } from './supervisor.ts';
+
+/**
+ * Adds a supervisor for each of the node's services to `host.supervisors`, without starting any. Each service gets its
+ * own log, network and random numbers.
+ */
+export function createSupervisors(host: HostContext, loaders: LoadComponent, control: ControlServer): void {
+  const { spec, supervisors, clock, appClock } = host;
+  const seed = spec.seed === undefined ? undefined : `${spec.seed}/${spec.node}/${incrementStartCount(spec)}`;
+  const peerKeys = spec.keysDir === undefined ? undefined : createPeerKeys(spec.keysDir);
+  const forwarder = openForwarderLink(host);
+  const createAdmission = selectAdmission(spec.access, forwarder);
+  const portHooks = createPortHooks(spec, forwarder);
+  const onEvent = createEventPublisher(host, control);
+  for (const service of spec.services) {
+    const { component, program } = service;
+    const { file, log } = host.logs.open(component);
+    const supervisor = supervise({
+      service,
+      load: program ? async () => programStart(program, file.write) : loaders[component],
+      log,
+      clock,
+      appClock,
+      random: seed === undefined ? Math.random : seededRandom(`${seed}/${component}`),
+      createNetwork: () => createNetwork(spec.address, createAdmission?.(log), peerKeys, spec.credentials),
+      portHooks,
+      cut: host.cut,
+      onEvent,
+    });
+    supervisors.set(component, supervisor);
+  }
+}
+
+/** Connects to the cluster's port forwarder. Only a cluster in Docker has one. */
+function openForwarderLink({ spec, scope, clock, log }: HostContext): ForwarderLink | undefined {
+  if (spec.forwarderSocket === undefined) return undefined;
+  const forwarder = connectForwarder({ socketPath: spec.forwarderSocket, node: spec.node, clock, log });
+  scope.defer(() => forwarder.close());
+  return forwarder;
+}
+
+/** @returns a function that creates a service's check of incoming connections; undefined if everybody may connect */
+function selectAdmission(
+  access: Access,
+  forwarder: ForwarderLink | undefined,
+): ((log: Logger) => Admission) | undefined {
+  if (access.to === 'owner') return createOwnerAccess(access);
+  if (access.to === 'network') return () => createNetworkAccess(access, forwarder);
+  return undefined;
+}
+
+/** @returns a function that passes a service's event to the host's log, the control socket and any status file */
+function createEventPublisher(host: HostContext, control: ControlServer): (event: ControlEvent) => void {
+  const { statusFile } = host.spec;
+  const reporter =
+    statusFile === undefined
+      ? undefined
+      : createReporter(statusFile, createLogStream(2), () => listServiceStatuses(host));
+  return (event) => {
+    logEvent(host.log, event);
+    control.publish(event);
+    reporter?.report(event);
+  };
+}
+
+function logEvent(log: Logger, event: ControlEvent): void {
+  if (event.type === 'service-exited')
+    log.error(`${event.component} ended`, { code: event.code, reason: event.reason });
+  else log.info(`${event.component} ${event.type === 'service-ready' ? 'is ready' : 'was stopped'}`);
+}
+
+/** Counts the node's starts in a file. The count is part of the seed, so that a restarted node generates new ids. */
+function incrementStartCount(spec: HostSpec): number {
+  const file = `${spec.pidFile}.starts`;
+  let count = 1;
+  try {
+    count += Number(readFileSync(file, 'utf8'));
+  } catch {
+    // This is the first start.
+  }
+  try {
+    // Overwriting the file needs no free disk space, and leaves no old digits, since the number only grows.
+    writeFileSync(file, String(count), { mode: 0o600, flag: count === 1 ? 'w' : 'r+' });
+    return count;
+  } catch {
+    // The disk is full. Any number that no other start has used will do.
+    return Date.now();
+  }
+}
