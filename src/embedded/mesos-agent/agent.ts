@@ -18,27 +18,29 @@ import type { TaskRun } from './tasks/lifecycle.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import type { Trash } from './trash/trash.ts';
 
-/** A running agent: what its parts share. What must survive a restart is in the journal's records. */
+/** The state that all parts of a running agent share. Whatever must survive a restart is in the journal's records. */
 export interface Agent {
   /** `appClock` is the clock of tasks. */
   readonly context: ServiceContext & { appClock: Clock };
   readonly flags: AgentFlags;
-  /** Closes what the parts have opened. */
+  /** The scope closes everything that the parts have opened. */
   readonly scope: Scope;
   readonly life: Lifecycle;
   readonly journal: Journal;
-  /** As configured or measured; the journal has what the master changed about them. */
+  /**
+   * The resources as configured or measured. The journal has the master's changes to them: reservations and volumes.
+   */
   readonly resources: readonly Resource[];
   /** Milliseconds since 1970. */
   readonly startedAt: number;
   readonly tools: TaskTools;
   readonly updates: StatusUpdates;
-  /** undefined: tasks with images can't run. */
+  /** Without a Docker containerizer, tasks with images can't run. */
   readonly docker: DockerContainerizer | undefined;
   readonly gc: SandboxGc;
   readonly trash: Trash;
   readonly outputBudget: OutputBudget;
-  /** Makes the ports of all tasks reachable from the laptop; undefined if they are anyway. */
+  /** Makes the ports of all tasks reachable from the host machine; undefined if they are reachable anyway. */
   readonly openPorts: (() => Promise<void>) | undefined;
   /** The tasks that run, except those of custom executors. */
   readonly runs: Map<AgentTask, TaskRun>;
@@ -46,19 +48,19 @@ export interface Agent {
   readonly executors: Map<AgentExecutor, ExecutorRun>;
   /** Callbacks for the end of an executor. */
   readonly endListeners: Map<AgentExecutor, () => void>;
-  /** Ids of frameworks whose tasks end without a report. */
+  /** The ids of frameworks that are being shut down. Their tasks end without status updates. */
   readonly silenced: Set<string>;
   readonly counters: TaskCounters;
-  /** The port that it listens on; 0 before. */
+  /** The port that the agent listens on, or 0 until it does. */
   port: number;
-  /** How long the recovery of the last agent's tasks took; undefined until it is complete. */
+  /** How long the recovery from the checkpoint took; undefined until it is complete. */
   recoveryMs: number | undefined;
-  /** The master that it is registered with. */
+  /** The host name of the master that the agent is registered with. */
   masterHostname: string | undefined;
   link: MasterLink | undefined;
 }
 
-/** Counted since the agent's start, for /metrics/snapshot. */
+/** The counts since the agent's start, for /metrics/snapshot. */
 export interface TaskCounters {
   finished: number;
   failed: number;
@@ -72,16 +74,16 @@ export interface TaskCounters {
 /** A custom executor's program, from its preparation to its end. */
 export interface ExecutorRun {
   readonly executor: AgentExecutor;
-  /** Aborted when it must end before it has started. */
+  /** This is aborted if the executor must end before it has started. */
   readonly preparing: AbortController;
   program: RunningCommand | undefined;
   /** The stream to the executor, while it is subscribed. */
   stream: RecordStream | undefined;
-  /** Tasks to send when it subscribes. */
+  /** The tasks to send when the executor subscribes. */
   queued: AgentTask[];
-  /** Whether it was asked to shut down. */
+  /** Whether the executor was asked to shut down. */
   stopping: boolean;
-  /** The reason in its tasks' statuses if it ends now. */
+  /** The reason to put into the statuses of the executor's tasks if it ends now. */
   reason: TaskStatusReason;
   cancelWait: Cancel;
   cancelKill: Cancel;
@@ -102,7 +104,7 @@ export function agentPid(agent: Agent): string {
   return pidOf({ ip: agent.flags.advertiseIp, port: advertisedPort(agent) });
 }
 
-/** Its resources, with reservations and volumes. */
+/** Returns the agent's total resources, with reservations and volumes. */
 export function resourcesOf({ journal, resources }: Agent): readonly Resource[] {
   return journal.records.resources ?? resources;
 }
@@ -120,15 +122,18 @@ export function environmentOf(agent: Agent): AgentEnvironment {
     shutdownGrace: flags.executorShutdownGrace,
     recoveryTimeout: flags.recoveryTimeout,
     httpCommandExecutor: flags.httpCommandExecutor,
-    // Tasks get only these two things from the host process: its PATH, and the location of libmesos, which the real agent
-    // knows from its own installation.
+    // Tasks get only two things from the node host's process: its PATH, and the location of libmesos, which the
+    // upstream agent knows from its own installation.
     path: taskPath(context.env.PATH ?? process.env.PATH),
     libmesos: process.env.MESOS_NATIVE_JAVA_LIBRARY,
     extra: flags.executorEnvironment,
   };
 }
 
-/** Undefined before its first registration. The journal lacks the resources that are measured at each start. */
+/**
+ * Returns the agent's info, or undefined before its first registration. The resources are added here, since the journal
+ * lacks those that are measured at each start.
+ */
 export function registeredInfo({ journal: { records }, resources }: Agent): AgentRecords['agent'] {
   return records.agent && { ...records.agent, resources: [...resources] };
 }

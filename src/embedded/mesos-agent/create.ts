@@ -116,7 +116,7 @@ function createTools({ context, flags, scope, resources }: Base): TaskTools {
     clock: appClock,
     scans,
     commands: createCommands({ clock, scans, folder, ...(names ? { enterNames: names.enter } : {}) }),
-    // The real agent's checks use 127.0.0.1. Here tasks may also listen only on their node's own address.
+    // The upstream agent's checks use 127.0.0.1. Here a task may also listen only on its node's own address.
     prober: createProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
     resolveSecret: createSecretResolver(flags.secretsDir, resolvedSecrets),
@@ -128,7 +128,9 @@ function createTools({ context, flags, scope, resources }: Base): TaskTools {
   };
 }
 
-/** Loaded on demand: otherwise every node of every cluster would need memory for it. */
+/**
+ * The Docker containerizer is loaded on demand, since otherwise every node of every cluster would need memory for it.
+ */
 async function loadDocker({ context, flags, scope, journal }: Base, tools: TaskTools): Promise<Agent['docker']> {
   if (!flags.docker) return undefined;
   const { createDockerContainerizer } = await import('./docker/index.ts');

@@ -10,16 +10,16 @@ import { FlagError, parseDuration } from '../../support/flags.ts';
 import { parseContainerDns } from './docker/dns.ts';
 
 /**
- * With the common ones, the tables here have every flag of the real agent that this one accepts. Durations are
- * milliseconds. Source: src/slave/flags.cpp of Apache Mesos and a recorded /flags.
+ * Together with Mesos' common flags, the tables in this file list every upstream flag that this agent accepts.
+ * Durations are parsed to milliseconds. Source: src/slave/flags.cpp of Apache Mesos and a recorded /flags.
  */
 const agentFlags = {
   /** The masters' election in ZooKeeper, or the `host:port` of a master. */
   master: optional('master', (text) => (text === '' ? undefined : readMaster(text.trim()))),
   workDir: optional('work_dir', (path) => path && resolve(path)),
-  /** 0: any free one. */
+  /** With 0, the system chooses a free port. */
   port: flag('port', '5051', number(0, 65535)),
-  /** Undefined: the port that it listens on. */
+  /** By default, the agent advertises the port that it listens on. */
   advertisePort: optional('advertise_port', number(1, 65535)),
   defaultRole: flag('default_role', '*', String),
   attributes: optional('attributes', parseAttributes),
@@ -29,7 +29,7 @@ const agentFlags = {
   registrationBackoffMs: flag('registration_backoff_factor', '1secs', parseDuration),
   executorRegistrationTimeoutMs: flag('executor_registration_timeout', '1mins', parseDuration),
   executorReregistrationTimeoutMs: flag('executor_reregistration_timeout', '2secs', parseDuration),
-  /** Also as text, for the variables of executors. */
+  /** The text is kept too, for the environment variables of executors. */
   shutdownGrace: flag('executor_shutdown_grace_period', '5secs', (text) => ({ text, ms: parseDuration(text) })),
   executorEnvironment: optional('executor_environment_variables', readStrings),
   httpCommandExecutor: flag('http_command_executor', 'false', isOn),
@@ -46,14 +46,14 @@ const agentFlags = {
   secretsDir: hidden(optional('secrets_dir', String)),
 };
 
-/** Read after `default_role`. What they don't name is measured. */
+/** These flags are read after `default_role`. Resources that they don't name are measured. */
 const resourceFlags = (role: string) => ({ resources: optional('resources', (text) => readResources(text, role)) });
 
-/** Only read if `containerizers` names Docker. */
+/** These flags are only read if `containerizers` names Docker. */
 const dockerFlags = {
   /** Path of the engine's unix socket. */
   socket: flag('docker_socket', '/var/run/docker.sock', socketPath),
-  /** Where the agent offers the engine's API; undefined: nowhere. */
+  /** If this port is set, the agent exposes the Docker engine's API there. */
   apiPort: optional('docker_api_port', number(1, 65535)),
   /** JSON with credentials for registries, or the path of a file with it. */
   config: optional('docker_config', String),
@@ -116,22 +116,25 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     attributes: flags.attributes ?? [],
     executorShutdownGraceMs: shutdownGrace.ms,
     executorShutdownGrace: shutdownGrace.text,
-    // In the real agent, all agents of a machine share the default folder; ours must not share a cache.
+    // Upstream, all agents of a machine share the default folder. Embedded agents must not share a cache.
     fetcherCacheDir: given.fetcher_cache_dir ? flags.fetcherCacheDir : resolve(workDir, 'fetch'),
     earlyHealthChecks: readSettings(env).earlyHealthChecks ?? false,
     budgets: { ...defaultBudgets, ...readSettings(env).budgets },
     /** Whether tasks without a Docker image can run, as processes. */
     runsProcesses: containerizers.includes('mesos'),
-    /** Undefined: tasks with an image can't run. */
+    /** Without these flags, tasks with an image can't run. */
     docker: docker && {
       ...docker,
       dns: docker.dns ?? [],
-      /** The default time between the stop signal and SIGKILL. One flag has replaced the other; the larger value counts. */
+      /**
+       * The default time between the stop signal and SIGKILL. Upstream replaced `docker_stop_timeout` by
+       * `executor_shutdown_grace_period`, and the larger value counts.
+       */
       graceMs: Math.max(docker.stopTimeoutMs, shutdownGrace.ms),
       /** How long a launch waits for an engine that is down. */
       launchTimeoutMs: flags.executorRegistrationTimeoutMs,
     },
-    /** Remarks about the flags for the log. */
+    /** Warnings about the flags, for the log. */
     remarks: [
       ...(given.docker_mesos_image === undefined
         ? []
@@ -140,7 +143,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
         ? []
         : ['docker_api_port is ignored: this agent uses no Docker engine']),
     ],
-    /** As /flags shows them. */
+    /** The flags as text, as /flags shows them. */
     shown: shown(),
   };
 }

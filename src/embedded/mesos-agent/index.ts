@@ -1,3 +1,11 @@
+/**
+ * The entry point of the embedded Mesos agent, which the node host runs on every node. Like the upstream agent, it reads
+ * `--name=value` flags and MESOS_* variables, registers with the leading master, and runs the tasks that the master
+ * sends, as local processes or as Docker containers.
+ *
+ * The agent checkpoints its state in its work folder. When it stops, the tasks of frameworks that have enabled
+ * checkpointing keep running, and the next start recovers them.
+ */
 import type { AddressInfo } from 'node:net';
 import { fixedMasters, followMasters, type Masters } from '../../protocols/mesos/masters.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
@@ -14,49 +22,38 @@ import { endFrameworks } from './messages.ts';
 import { endedExecutorsOf, isAlive } from './records.ts';
 import { recover } from './recovery.ts';
 
-/**
- * The Mesos agent: accepts `--name=value` and MESOS_* like the real one, registers with the leading master and runs
- * tasks as local processes. When it stops, the tasks of checkpointing frameworks keep running, and the next start takes
- * them over, like the real one.
- */
 export const start: StartService = async (context) => {
   const flags = parseAgentFlags(context.argv, context.env);
+  // The scope collects everything that the agent opens, and closes it when the start fails or the agent stops.
   const scope = createScope();
   try {
-    return await run(context, flags, scope);
+    return await startAgent(context, flags, scope);
   } catch (error) {
     await scope.close().catch(() => {});
     throw error;
   }
 };
 
-async function run(context: ServiceContext, flags: AgentFlags, scope: Scope): Promise<RunningService> {
-  const { log, network } = context;
+async function startAgent(context: ServiceContext, flags: AgentFlags, scope: Scope): Promise<RunningService> {
+  const { log } = context;
   const agent = await createAgent(context, flags, scope);
-  const masters = findMasters(context, flags);
+  const masters = createMasterDetector(context, flags);
   scope.defer(() => masters.close());
-  for (const remark of flags.remarks) log.warn(remark);
-  const http = createAgentHttp(agent);
-  await http.listen(flags.port, flags.ip, network);
-  scope.defer(() => http.close());
-  const { docker } = flags;
-  if (docker?.apiPort)
-    scope.defer(await openApiPort(docker.socket, { port: docker.apiPort, address: flags.ip }, context));
-  agent.port = (http.server.address() as AddressInfo).port;
-  await recoverTasks(agent);
+  for (const warning of flags.remarks) log.warn(warning);
+
+  const port = await startHttpServer(agent);
+  await exposeDockerApi(agent);
+  agent.port = port;
+  await recoverFromCheckpoint(agent);
+  recoverSandboxGc(agent);
   joinCluster(agent, masters);
-  log.info('listening', { ip: flags.ip, port: agent.port, hostname: flags.hostname });
-  return {
-    ...agent.life.service,
-    async stop() {
-      // The tasks of the others outlive the agent.
-      await endFrameworks(agent, (framework) => framework.info.checkpoint !== true);
-      await scope.close();
-    },
-  };
+
+  log.info('listening', { ip: flags.ip, port, hostname: flags.hostname });
+  return { ...agent.life.service, stop: () => stopAgent(agent) };
 }
 
-function findMasters(context: ServiceContext, { master, zkSessionTimeoutMs }: AgentFlags): Masters {
+/** Finds the leading master: `--master` is either its address, or the ZooKeeper URL of the masters' election. */
+function createMasterDetector(context: ServiceContext, { master, zkSessionTimeoutMs }: AgentFlags): Masters {
   if (typeof master === 'string') return fixedMasters(master);
   const { servers, auth, path } = master;
   const random = forkRandom(context.random);
@@ -64,15 +61,40 @@ function findMasters(context: ServiceContext, { master, zkSessionTimeoutMs }: Ag
   return followMasters(client, path, context, () => client.close());
 }
 
-async function recoverTasks(agent: Agent): Promise<void> {
-  const { context, journal, docker, gc } = agent;
-  const { records } = journal;
-  const began = context.clock.monotonic();
+/** @returns the port that the server listens on, which the system chooses if `--port` is 0 */
+async function startHttpServer(agent: Agent): Promise<number> {
+  const { flags, context, scope } = agent;
+  const http = createAgentHttp(agent);
+  await http.listen(flags.port, flags.ip, context.network);
+  scope.defer(() => http.close());
+  return (http.server.address() as AddressInfo).port;
+}
+
+/** Forwards the port in `--docker_api_port`, if that flag is set, to the Docker engine's socket. */
+async function exposeDockerApi({ flags: { docker, ip }, context, scope }: Agent): Promise<void> {
+  if (!docker?.apiPort) return;
+  const closePort = await openApiPort(docker.socket, { port: docker.apiPort, address: ip }, context);
+  scope.defer(closePort);
+}
+
+/** Takes over the tasks of the agent's previous run. Most HTTP routes respond with 503 until `recoveryMs` is set. */
+async function recoverFromCheckpoint(agent: Agent): Promise<void> {
+  const { context, journal, docker } = agent;
+  const startedAt = context.clock.monotonic();
   await recover(agent);
-  docker?.tidy((containerId) => isAlive(records, containerId));
+  docker?.tidy((containerId) => isAlive(journal.records, containerId));
   void agent.openPorts?.();
-  agent.recoveryMs = context.clock.monotonic() - began;
-  gc.recover(
-    endedExecutorsOf(records).map(({ directory, endedAt }) => ({ directory, endedAt: endedAt ?? agent.startedAt })),
-  );
+  agent.recoveryMs = context.clock.monotonic() - startedAt;
+}
+
+/** Passes the sandboxes of executors that have already ended to the garbage collector. */
+function recoverSandboxGc({ journal, gc, startedAt }: Agent): void {
+  const executors = endedExecutorsOf(journal.records);
+  gc.recover(executors.map(({ directory, endedAt }) => ({ directory, endedAt: endedAt ?? startedAt })));
+}
+
+/** Kills the tasks of frameworks without checkpointing, and leaves all other tasks running. */
+async function stopAgent(agent: Agent): Promise<void> {
+  await endFrameworks(agent, (framework) => framework.info.checkpoint !== true);
+  await agent.scope.close();
 }

@@ -10,9 +10,9 @@ import { type AgentRecords, apply, type Entry, emptyRecords, entriesOf, reopenEx
 export interface Journal {
   readonly records: AgentRecords;
   /**
-   * Applies an entry; it is in the file when this returns. So it survives the agent's process, which is the purpose of
-   * checkpoints (nothing is synced to the disk: tasks don't survive a crash of the machine either). If the file can't
-   * be written, the state changes all the same, and the file is recreated as soon as possible.
+   * Applies an entry, and writes it to the file before returning, so that it survives the agent's process. Nothing is
+   * synced to the disk, since tasks don't survive a crash of the machine either. If the file can't be written, the
+   * state changes all the same, and the file is recreated as soon as possible.
    */
   record(entry: Entry): void;
   /** Applies several entries with a single write. */
@@ -27,7 +27,7 @@ export function journalPath(workDir: string): string {
   return join(workDir, 'meta', 'journal');
 }
 
-/** A file larger than this is rewritten if that at least halves it. */
+/** The file is compacted when it reaches this size, or twice its size after the last compaction if that is more. */
 const compactFrom = 4 << 20;
 const retryMs = 1000;
 

@@ -1,3 +1,7 @@
+/**
+ * Handles the master's LAUNCH and LAUNCH_GROUP messages: checkpoints the framework, executor and tasks, and starts
+ * them.
+ */
 import type { MasterMessage } from '../../protocols/mesos/agent-link.ts';
 import type { ExecutorInfo, FrameworkInfo, TaskInfo } from '../../protocols/mesos/types.ts';
 import { uuidFrom } from '../../support/random.ts';
@@ -28,7 +32,7 @@ export function launch(agent: Agent, message: MasterMessage & { type: 'LAUNCH' }
   else {
     const made = commandExecutorInfo(info, framework.info, agent.flags.launcherDir);
     const executor = addExecutor(agent, framework, made, 'command');
-    startTask(agent, addTask(agent, executor, info, executor.containerId), executor);
+    startTask(agent, addTask(agent, executor, info), executor);
   }
 }
 
@@ -41,7 +45,7 @@ function launchOnExecutor(agent: Agent, framework: AgentFramework, info: TaskInf
   }
   const known = findLiveExecutor(framework, eid);
   const executor = known ?? addExecutor(agent, framework, wanted, 'custom');
-  const task = addTask(agent, executor, info, executor.containerId);
+  const task = addTask(agent, executor, info);
   if (!known) startProgram(agent, executor, framework.info);
   launchOnCustom(agent, executor, task);
 }
@@ -64,11 +68,11 @@ export function launchGroup(agent: Agent, message: MasterMessage & { type: 'LAUN
     findLiveExecutor(framework, eid) ??
     addExecutor(agent, framework, { type: 'DEFAULT', ...message.executor }, 'default');
   const group = uuidFrom(random);
-  const added = message.tasks.map((info) => addTask(agent, executor, info, uuidFrom(random), group));
+  const added = message.tasks.map((info) => addTask(agent, executor, info, { container: uuidFrom(random), group }));
   for (const task of added) startTask(agent, task, executor);
 }
 
-/** Stores new information about a framework; undefined if it is invalid. */
+/** Checkpoints a framework's info if it is new or has changed. Returns undefined if the framework's id is invalid. */
 export function learnFramework({ journal, context }: Agent, info: FrameworkInfo): AgentFramework | undefined {
   const { frameworks } = journal.records;
   const id = info.id?.value;
@@ -82,7 +86,7 @@ export function learnFramework({ journal, context }: Agent, info: FrameworkInfo)
   return frameworks.get(id);
 }
 
-/** Why a task is refused; that is the master's mistake and only logged. */
+/** Returns why a task is invalid, or undefined. Only a bug in the master sends such a task, so it is merely logged. */
 function refuseTask({ journal }: Agent, frameworkId: string, info: TaskInfo): string | undefined {
   const isHere = () => findTask(journal.records, frameworkId, info.task_id.value) !== undefined;
   return refuseId(info.task_id?.value) ?? (isHere() ? 'a task with this id exists already' : undefined);
@@ -111,16 +115,16 @@ function addExecutor(agent: Agent, framework: AgentFramework, info: ExecutorInfo
   return framework.executors.get(eid)!;
 }
 
+/** @param nested is given for a task of a group, which has a container of its own inside its executor's */
 function addTask(
   { journal, context, openPorts }: Agent,
   executor: AgentExecutor,
   info: TaskInfo,
-  container: string,
-  group?: string,
+  nested?: { container: string; group: string },
 ): AgentTask {
   const { frameworkId: fid } = executor;
   const eid = executor.info.executor_id.value;
-  journal.record({ k: 'task', info, fid, eid, container, ...(group === undefined ? {} : { group }) });
+  journal.record({ k: 'task', info, fid, eid, ...(nested ?? { container: executor.containerId }) });
   // The node's load balancer has to give up the task's ports before the task starts.
   if (context.watchTaskPorts) void openPorts?.();
   return executor.tasks.get(info.task_id.value)!;

@@ -6,7 +6,7 @@ import type { AgentFlags } from './flags.ts';
 
 const mebi = 1024 * 1024;
 
-/** The resources of `--resources`, and measured ones for those that it doesn't name. */
+/** Returns the resources in `--resources`, completed by measured values for those that the flag doesn't name. */
 export async function agentResources({
   resources,
   defaultRole,

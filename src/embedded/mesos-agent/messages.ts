@@ -21,7 +21,7 @@ import { discard, goesToTrash } from './trash/trash.ts';
 type Message = Exclude<MasterMessage, { type: 'PING' | 'SUBSCRIBED' | 'SHUTDOWN' }>;
 
 export function handleMessage(agent: Agent, message: Message): void {
-  // The types of handlers are checked in the table.
+  // The cast is safe, since the table's type checks each handler.
   const handler = handlers[message.type] as (agent: Agent, message: Message) => void;
   try {
     handler(agent, message);
@@ -63,7 +63,9 @@ function executorOf(
   return findExecutor(journal.records, { frameworkId: framework_id.value, executorId: executor_id.value });
 }
 
-/** The framework was changed or has a new scheduler, which is sent at once what it hasn't acknowledged. */
+/**
+ * Handles a framework that was changed or has a new scheduler. Its unacknowledged status updates are resent at once.
+ */
 function resubscribed(agent: Agent, { framework: info }: MasterMessage & { type: 'UPDATE_FRAMEWORK' }): void {
   const { records } = agent.journal;
   const id = info.id?.value ?? '';
@@ -78,9 +80,11 @@ function checkpointResources(
 ): void {
   const { workDir } = flags;
   const note = removal === undefined ? undefined : valueOr(() => JSON.parse(removal), undefined);
-  // A volume that is created again has the folder of the destroyed one, if that couldn't be moved.
+  // If a destroyed volume couldn't be moved to the trash yet and is created again, the new volume takes over its
+  // folder.
   for (const resource of resources) trash.pending.delete(valueOr(() => persistentPath(workDir, resource), '') ?? '');
-  // Before the journal: after a kill in between, the volume is only destroyed once more.
+  // Volumes are removed before the journal is written. If the agent is killed in between, a volume is only destroyed
+  // once more.
   for (const volume of destroyedVolumes(workDir, journal.records.resources ?? [], resources))
     if (goesToTrash(volume)) discard(trash, volume, note);
     else
@@ -146,7 +150,7 @@ function shutdownFramework(agent: Agent, framework: AgentFramework): void {
   endFrameworkIfIdle(agent, framework.id);
 }
 
-/** Ends frameworks; resolves when nothing of them runs any more. */
+/** Shuts down the selected frameworks, and resolves when all of their executors have ended. */
 export async function endFrameworks(agent: Agent, which: (framework: AgentFramework) => boolean): Promise<void> {
   const ending = [...agent.journal.records.frameworks.values()].filter(which);
   const executors = ending.flatMap((framework) => [...framework.executors.values()]);

@@ -13,13 +13,13 @@ import {
 import type { RemovalNote } from '../../protocols/trash.ts';
 
 /**
- * The agent's state. It changes only by entries, so the journal of entries is the checkpoint. Nothing here uses files,
- * processes or the network.
+ * The agent's state. It only changes by applying an `Entry`, so the list of entries in journal.ts is the agent's
+ * checkpoint. Nothing in this file uses files, processes or the network.
  */
 export interface AgentRecords {
-  /** As registered; its `id` never changes. */
+  /** The agent's info as it was registered. Its `id` never changes. */
   agent: (AgentInfo & { id: { value: string } }) | undefined;
-  /** The boot of the system in which it ran; after another one its processes are gone. */
+  /** The system's boot id during the agent's last run. After a reboot, the processes of that run are gone. */
   boot: string | undefined;
   /** The total resources, once the master has changed them by reservations or volumes. */
   resources: Resource[] | undefined;
@@ -37,14 +37,17 @@ export interface DestroyedVolume {
 export interface AgentFramework {
   id: string;
   info: FrameworkInfo;
-  /** By id. An ended executor whose id is in use again waits for its last acknowledgements under its container's id. */
+  /**
+   * The executors by id. If an ended executor still waits for acknowledgements when its id is reused, it moves to its
+   * container's id.
+   */
   executors: Map<string, AgentExecutor>;
   completedExecutors: AgentExecutor[];
 }
 
 /**
- * command: stands for one command task, and has its id; default: runs a group of tasks as nested containers; custom:
- * the framework's own program.
+ * A `command` executor stands for one command task, and has the task's id. A `default` executor runs a task group as
+ * nested containers. A `custom` executor is the framework's own program.
  */
 export type ExecutorKind = 'command' | 'default' | 'custom';
 
@@ -71,13 +74,13 @@ export interface AgentTask {
   statuses: TaskStatus[];
   /** Statuses that aren't acknowledged yet, oldest first. */
   pending: TaskStatus[];
-  /** The same for all tasks of one LAUNCH_GROUP, which end together. */
+  /** An id that all tasks of one LAUNCH_GROUP share. These tasks end together. */
   group?: string;
-  /** Set when it was killed. */
+  /** This is set once a kill of the task has begun. */
   killed?: Kill;
 }
 
-/** Why a task was killed. */
+/** Why a task was killed. `asked` means on request. These values are stored in the journal, and must not change. */
 export type KillCause = 'asked' | 'unhealthy' | 'completion-time' | 'node-stopped';
 
 export interface Kill {
@@ -112,7 +115,7 @@ export type Entry =
       group?: string;
       statuses?: TaskStatus[];
       pending?: TaskStatus[];
-      /** true: the first two releases stored no more than that. */
+      /** The first two releases stored only `true`. */
       killed?: Kill | true;
     }
   | ({ k: 'kill'; fid: string; tid: string } & Partial<Kill>)
@@ -202,7 +205,7 @@ const changes: {
 };
 
 export function apply(records: AgentRecords, entry: Entry, maxCompletedExecutors = 150): void {
-  // The types of these functions are checked in the table.
+  // The cast is safe, since the table's type checks each function.
   const change = changes[entry.k] as (records: AgentRecords, entry: Entry, maxCompletedExecutors: number) => void;
   // The journal may have entries of a newer agent.
   change?.(records, entry, maxCompletedExecutors);
@@ -256,7 +259,7 @@ function complete(framework: AgentFramework, executor: AgentExecutor, limit: num
   while (framework.completedExecutors.length > limit) framework.completedExecutors.shift();
 }
 
-/** The entries that create this state from an empty one, for a shorter journal. */
+/** Returns the entries that create this state from an empty one. They replace the journal when it is compacted. */
 export function entriesOf(records: AgentRecords): Entry[] {
   const entries: Entry[] = [];
   if (records.agent) entries.push({ k: 'agent', info: records.agent });
@@ -387,7 +390,7 @@ export function hasCapability(framework: FrameworkInfo | undefined, type: string
   return framework?.capabilities?.some((capability) => capability.type === type) ?? false;
 }
 
-/** The tasks in an agent's registration, without those whose end was acknowledged. */
+/** Lists the tasks, executors and frameworks for the agent's registration, without tasks whose end was acknowledged. */
 export function reportOf(records: AgentRecords): {
   tasks: TaskReport[];
   executors: ExecutorReport[];

@@ -21,9 +21,10 @@ import { sandboxOf } from './tasks/task-spec.ts';
 import { executorEnded, resumeTask, runsInDocker } from './tasks/tasks.ts';
 
 /**
- * Updates the last agent's state to what really runs: takes over tasks that are running, reports those that have ended
- * by their records, and those with an unknown outcome as gone. Ends the tasks of frameworks without checkpoints, which
- * may not outlive their agent. Source: docs/agent-recovery.md of Apache Mesos.
+ * Reconciles the checkpoint of the agent's previous run with what really runs. Running tasks are taken over, ended
+ * tasks are reported with their recorded outcome, and tasks with an unknown outcome are reported as gone. Tasks of
+ * frameworks without checkpointing are killed, since they may not outlive their agent. Source: docs/agent-recovery.md
+ * of Apache Mesos.
  */
 export async function recover(agent: Agent): Promise<void> {
   const { journal, flags, context } = agent;

@@ -69,10 +69,15 @@ test('the registration describes the agent and its resources', async () => {
 
 test("the registration is retried if the master isn't ready", async () => {
   const master = await fakeMaster();
-  master.refuseWith = 503;
-  const agent = await agentOf(master);
-  master.refuseWith = undefined;
+  let attempts = 0;
+  const recoveringMaster = await serve((_request, response) => {
+    if (++attempts <= 2) response.writeHead(503).end();
+    else response.writeHead(307, { Location: `//${master.address}/internal/agent` }).end();
+  });
+  const agent = await agentOf(recoveringMaster);
+  await expect.poll(() => master.registrations, { timeout: 10_000 }).toHaveLength(1);
   await agent.service.ready;
+  expect(attempts).toBe(3);
 });
 
 test('a master that does not lead redirects to the one that does', async () => {

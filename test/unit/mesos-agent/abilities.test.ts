@@ -24,7 +24,7 @@ describe('without Docker', () => {
 describe('with Docker', () => {
   const can = { mesos: true, docker: true, ownNetworks: true };
 
-  test('all run', () => {
+  test('every kind of task is accepted', () => {
     for (const task of [{}, plain, docker, image]) expect(refuseContainer(task, can)).toBeUndefined();
   });
 

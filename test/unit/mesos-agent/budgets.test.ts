@@ -53,7 +53,7 @@ describe('trimming', () => {
     expect(startOf(path, content.length)).toBe(0);
   });
 
-  it('leaves alone what links lead to', async () => {
+  it('does not change the targets of links', async () => {
     const data = join(folder, 'data');
     await writeFile(data, content);
     await symlink(data, join(folder, 'stdout'));
@@ -69,7 +69,7 @@ describe('ended sandboxes', () => {
   const some = (count: number, bytes = 0) =>
     Array.from({ length: count }, (_, n) => ({ directory: String(n), endedAt: n, bytes }));
 
-  it('go by their budget, except the newest and those that have just ended', () => {
+  it('are removed to fit their budget, except the newest and those that have just ended', () => {
     expect(surplusOf(some(10, 10), limits, 1e6)).toEqual([]);
     expect(surplusOf(some(11, 10), limits, 1e6)).toEqual(some(2, 10));
     expect(surplusOf(some(3, 500), limits, 1e6)).toEqual(some(2, 500));
@@ -77,7 +77,7 @@ describe('ended sandboxes', () => {
     expect(surplusOf(some(3), limits, 2e9)).toEqual(some(3));
   });
 
-  it('may be 200,000', () => {
+  it('can be selected for removal when there are 200,000 of them', () => {
     const gc = createSandboxGc({
       ...{ workDir: folder, delayMs: 1e9, headroom: 0, diskWatchIntervalMs: 1e9, budgets: defaultBudgets },
       ...{ clock: systemClock, log: silentLogger, inUse: () => new Set<string>(), onRemoved() {} },
@@ -139,7 +139,7 @@ describe("a container's logs", () => {
     expect(next(true, '6c')).toEqual({ fresh: [expect.anything()], hasGap: true });
   });
 
-  it('continue before a write that a killed agent has not done', () => {
+  it('resume at the previous position if the agent was killed before a write', () => {
     const [before, after] = [
       { time: time(1), bytes: 4 },
       { time: time(2), bytes: 6 },

@@ -73,7 +73,7 @@ describe('during the delay of a health check', () => {
     return reports;
   }
 
-  test('a task is healthy soon after it answers', async () => {
+  test('a task is healthy soon after it responds', async () => {
     expect(await reportsOf((ms) => ms >= 500)).toEqual(['0 healthy']);
   });
 

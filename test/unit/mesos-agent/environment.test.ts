@@ -22,7 +22,7 @@ const agent = {
 const executor = { frameworkId: 'F', executorId: 'E', directory: '/sandbox', checkpoint: true };
 
 describe('the environment of an executor', () => {
-  test('is what the real agent sets', () => {
+  test('has the variables that the upstream agent sets', () => {
     expect(executorEnvironment(agent, executor)).toEqual({
       PATH: '/bin',
       LIBPROCESS_IP: '127.1.2.3',

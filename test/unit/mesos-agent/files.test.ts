@@ -7,7 +7,7 @@ import { emptyRecords } from '../../../src/embedded/mesos-agent/records.ts';
 import { createLimiter } from '../../../src/support/limiter.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
-it('refuses to read files while other reads hang, and continues when they are done', async () => {
+it('rejects reads while other reads hang, and serves them again afterwards', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'agent-files-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const log = join(folder, 'log');

@@ -11,7 +11,7 @@ import { FlagError } from '../../../src/support/flags.ts';
 const least = ['--master=h:5050', '--work_dir=/w'];
 
 describe('flags', () => {
-  test('have the real defaults', () => {
+  test('have the upstream defaults', () => {
     expect(parseAgentFlags(least, {})).toMatchObject({
       port: 5051,
       workDir: '/w',
@@ -122,9 +122,12 @@ test('sandboxes are removed earlier on a fuller disk', () => {
   expect(maxAge(1000, 0.1, 0.95)).toBe(0);
 });
 
-test.each(['', '.', '..', 'a/b', 'a\\b', 'a\0b', 'a\nb', 'x'.repeat(256), 7, undefined])('%j can be no id', (id) => {
-  expect(refuseId(id)).toBeDefined();
-});
+test.each(['', '.', '..', 'a/b', 'a\\b', 'a\0b', 'a\nb', 'x'.repeat(256), 7, undefined])(
+  '%j is not a valid id',
+  (id) => {
+    expect(refuseId(id)).toBeDefined();
+  },
+);
 
 test.each([
   ['sleep 1000', "Command Executor (Task: t) (Command: sh -c 'sleep 1000')"],

@@ -88,7 +88,7 @@ function launch(flags = { httpCommandExecutor: true }) {
 
 const policy = { grace_period: { nanoseconds: 60e9 } };
 
-test('a process that is killed while it starts gets its time, and all is reported', async () => {
+test('a process that is killed while it starts gets its grace period, and every state is reported', async () => {
   const { run, did, prepared, start, end, states } = launch();
   await prepared;
   run.kill(policy);
@@ -109,7 +109,7 @@ test('a process that starts while the agent ends is left to the next agent', asy
   expect(states()).toEqual([]);
 });
 
-test('a task that is killed again can only get less time', async () => {
+test('a second kill can only shorten the grace period', async () => {
   const { run, task, did, prepared, start, states } = launch();
   const grace = (seconds: number) => ({ grace_period: { nanoseconds: seconds * 1e9 } });
   await prepared;

@@ -36,7 +36,7 @@ test('a program that writes too many files is ended at the same limit', async ()
   await expect(run(['yes', 'x inflating: another']).done).rejects.toThrow('more than the 1 MB of disk');
 });
 
-test.runIf(process.platform === 'linux')('what neither reads nor writes has stalled', async () => {
+test.runIf(process.platform === 'linux')('a program that neither reads nor writes is ended as stalled', async () => {
   const stalled = run(['sleep', '1000'], { limits: { ...limits, stallMs: 1 } });
   await expect(stalled.done).rejects.toThrow('no data for 1 ms');
   await stalled.gone;

@@ -135,6 +135,30 @@ describe('the journal', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
   const open = () => openJournal(join(folder, 'meta', 'journal'), silentLogger, 150);
 
+  // The lines are text, so that renaming a property or a value in the code can't change them.
+  test.each(['asked', 'unhealthy', 'completion-time', 'node-stopped'])(
+    'reads and writes the stored format of a task that was killed with the cause %s',
+    (cause) => {
+      const lines = [
+        '{"k":"agent","info":{"hostname":"node-1","id":{"value":"S0"}}}',
+        '{"k":"boot","id":"b"}',
+        '{"k":"resources","resources":[],"destroyed":[{"volume":{"name":"disk"},"note":{"removedAt":1}}]}',
+        '{"k":"framework","id":"f","info":{"user":"u","name":"f"}}',
+        '{"k":"executor","kind":"default","info":{"executor_id":{"value":"e"}},"fid":"f","container":"c","directory":"/d"}',
+        `{"k":"task","info":{"task_id":{"value":"t"}},"fid":"f","eid":"e","container":"n","statuses":[],"pending":[],"group":"g","killed":{"cause":"${cause}","graceMs":5}}`,
+      ];
+      const path = join(folder, 'meta', 'journal');
+      mkdirSync(join(folder, 'meta'));
+      writeFileSync(path, `${lines.join('\n')}\n`);
+      const journal = open();
+      journal.close();
+      expect(findTask(journal.records, 'f', 't')?.killed).toEqual({ cause, graceMs: 5 });
+      const [header, ...rewritten] = readFileSync(path, 'utf8').trimEnd().split('\n');
+      expect(header).toMatch(/^{"writtenBy":/);
+      expect(rewritten).toEqual(lines);
+    },
+  );
+
   test('restores the records, whenever the agent was killed', () => {
     const journal = open();
     journal.recordAll(running);

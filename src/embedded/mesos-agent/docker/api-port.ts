@@ -3,8 +3,8 @@ import type { Endpoint } from '../../../support/network.ts';
 import { type ForwardOptions, openForward } from '../../../support/port-forward.ts';
 
 /**
- * Offers the Docker engine's API at a port of the agent, for frameworks that look after their containers themselves. Only
- * those who may use the cluster are admitted.
+ * Exposes the Docker engine's API at a TCP port of the agent, for frameworks that manage their containers themselves.
+ * Only clients that may use the cluster are admitted.
  * @returns a function that closes the port and its connections
  */
 export function openApiPort(

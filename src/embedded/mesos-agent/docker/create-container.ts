@@ -4,20 +4,19 @@ import type { TaskContainer } from './task-container.ts';
 import type { DockerTools } from './tools.ts';
 
 /**
- * Creates a task's container and connects it to its networks, without starting it. Can be repeated after a lost answer:
- * it then uses the existing container.
- * @param name of the container
+ * Creates a task's container and connects it to its networks, without starting it. If the engine's response is lost,
+ * the next attempt uses the container that exists by then.
  * @param containerId the id in Mesos
  * @returns the engine's id of the container
  * @throws EngineError, or the signal's reason
  */
 export async function createContainer(
-  { engine, flags }: DockerTools,
-  name: string,
+  { engine, flags, nameOf }: DockerTools,
   containerId: string,
   { request, network }: Pick<TaskContainer, 'request' | 'network'>,
   signal: AbortSignal,
 ): Promise<string> {
+  const name = nameOf(containerId);
   let tries = 0;
   const create = async () => {
     tries++;
@@ -28,7 +27,7 @@ export async function createContainer(
       const there = await engine.inspect(name);
       if (!there || there.Config.Labels?.[taskLabels.container] !== containerId) throw error;
       if (tries > 1) return there.Id;
-      // It is left from an earlier run of this agent.
+      // The container is left from an earlier run of this agent.
       await engine.remove(there.Id);
       return await engine.create(name, request);
     }

@@ -1,3 +1,4 @@
+/** Converts the output of `docker inspect` to the parts of a task's status update. */
 import type { CommandInfo, NetworkInfo } from '../../../protocols/mesos/types.ts';
 import type { ContainerInspect } from './engine.ts';
 import type { ContainerNetwork } from './network.ts';

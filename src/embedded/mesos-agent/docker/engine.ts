@@ -57,9 +57,9 @@ export interface EngineStats {
 export type RegistryAuth = Record<string, string>;
 
 /**
- * The part of the Docker Engine API that an agent needs, over its unix socket. Error answers are thrown as
- * EngineErrors; any other error means that the engine is down (see `whileAway`).
- * It uses the existing HTTP client: a client library would cost each node 26 MB and 0.3 s.
+ * The part of the Docker Engine API that an agent needs, over its unix socket. Error responses are thrown as
+ * EngineErrors; any other error means that the engine is down (see `whileAway`). This uses devcluster's own HTTP
+ * client, since a client library would cost each node 26 MB and 0.3 s.
  */
 export interface Engine {
   /** @returns undefined when the engine doesn't have the image */
@@ -72,9 +72,7 @@ export interface Engine {
   start(container: string): Promise<void>;
   /** @returns undefined when it doesn't exist */
   inspect(container: string): Promise<ContainerInspect | undefined>;
-  /**
-   * Sends the stop signal, and SIGKILL after so many seconds; resolves when the container has ended or doesn't exist.
-   */
+  /** Sends the stop signal, and SIGKILL after `seconds`. Resolves when the container has ended or doesn't exist. */
   stop(container: string, seconds: number): Promise<void>;
   /** Removes the container with its anonymous volumes, even if it is running or doesn't exist. */
   remove(container: string): Promise<void>;
@@ -98,7 +96,7 @@ export interface Engine {
   /** Runs a command in the container with input and output attached. @param size of its terminal, if it has one */
   open(container: string, command: readonly string[], size: WindowSize | undefined): Promise<Session>;
   stats(container: string): Promise<EngineStats>;
-  /** Its processes, and the network of each. */
+  /** Lists the container's processes, with the network namespace of each. */
   processes(container: string): Promise<ContainerProcesses>;
 }
 
@@ -172,7 +170,7 @@ function unlessMissing(error: unknown): undefined {
   throw error;
 }
 
-/** Ignores that something doesn't exist any more. */
+/** Ignores the errors for a container that no longer exists, or is being removed. */
 function unlessGone(error: unknown): undefined {
   if (error instanceof EngineError && (error.status === 404 || error.status === 409)) return undefined;
   throw error;

@@ -1,4 +1,4 @@
-/** Runs further commands in a container. */
+/** Runs additional commands in a running container, like `docker exec`: for checks, and for interactive sessions. */
 
 import type { Socket } from 'node:net';
 import { createDemultiplexer } from '../../../protocols/docker-output.ts';
@@ -6,7 +6,7 @@ import { call, type EngineConnection, hijack, stream } from '../../docker-engine
 import { createOutput, type Session, type WindowSize } from '../processes/terminals.ts';
 import { appendOutput, type CommandResult } from '../tasks/probe.ts';
 
-/** Runs a command in the container. */
+/** Runs a command in the container, and returns its exit code with the end of its output. */
 export async function execute(
   engine: EngineConnection,
   container: string,
@@ -53,7 +53,7 @@ export async function openSession(
     write: (data) => void socket.write(data),
     end: () => socket.end(),
     resize: (next) => void resize(next),
-    // However the connection ends, it is closed.
+    // The 'close' event comes however the connection ends.
     exited: new Promise((resolve) => socket.once('close', resolve)).then(() =>
       exitCode(engine, path).catch(() => noExitCode),
     ),
@@ -66,8 +66,8 @@ const noExitCode = 255;
 const typed = { interrupt: '\u0003', end: '\u0004' };
 
 /**
- * The engine doesn't end the command with its connection. A shell can be asked to exit; other programs end with the
- * task.
+ * Tries to end a session's command, which the engine doesn't do when the connection closes. A shell can be asked to
+ * exit; other programs end with the task.
  */
 function leave(socket: Socket, hasTerminal: boolean): void {
   if (!socket.writable) return;
@@ -76,7 +76,7 @@ function leave(socket: Socket, hasTerminal: boolean): void {
     return;
   }
   socket.write(typed.interrupt);
-  // An interrupt discards typed input, and its output may come in pieces, so Ctrl-D is sent after each of them.
+  // An interrupt discards typed input, and its output may come in several chunks, so Ctrl-D is sent after each chunk.
   let left = 10;
   socket.on('data', () => (--left > 0 ? socket.write(typed.end) : socket.end(typed.end)));
 }

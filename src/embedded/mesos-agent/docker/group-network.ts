@@ -1,6 +1,6 @@
 /**
- * The network that the containers of a task group share. A container that does nothing else holds it for as long as one
- * of them runs: Docker removes a network namespace with the container that it was made for.
+ * The network that the containers of a task group (a pod) share. An idle "holder" container owns the network namespace
+ * for as long as one of the tasks runs, since Docker removes a namespace with the container that it was made for.
  */
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import type { ContainerRequest } from '../../../protocols/docker-request.ts';
@@ -29,7 +29,7 @@ export function enterGroup(docker: DockerTools, spec: TaskSpec, isResumed: boole
   const life = new AbortController();
   const group: GroupNetwork = {
     id: parent.containerId,
-    // Deferred, since it uses the record that it is stored in.
+    // Opening is deferred, since it needs the `group` object that is still being built.
     opened: Promise.resolve().then(() => open(docker, group, spec, isResumed)),
     life,
     lost: new AbortController(),
@@ -42,13 +42,13 @@ export function enterGroup(docker: DockerTools, spec: TaskSpec, isResumed: boole
   return group;
 }
 
-/** Removes the network with its last task. */
+/** Leaves the group's network, and removes the network if this was its last task. */
 export function leaveGroup(docker: DockerTools, group: GroupNetwork): void {
   group.members--;
   if (group.members > 0) return;
   docker.groups.delete(group.id);
   release(group);
-  // The engine may still be creating it.
+  // The engine may still be creating the holder container.
   void group.opened.catch(() => {}).then(() => docker.discard(docker.nameOf(group.id)));
 }
 
@@ -99,12 +99,12 @@ async function makeHolder(docker: DockerTools, { id, life }: GroupNetwork, { net
     HostConfig: { NetworkMode: network.mode, Binds: [], Mounts: [], Privileged: false },
   };
   addDns(request, network, docker.flags.dns);
-  const container = await createContainer(docker, docker.nameOf(id), id, { request, network }, signal);
+  const container = await createContainer(docker, id, { request, network }, signal);
   await whileAway(() => docker.engine.start(container), signal, docker.flags.launchTimeoutMs);
 }
 
 /**
- * The container of this agent's node. The engine certainly has its image.
+ * Inspects the container of this agent's node. Callers use its image, which the engine is sure to have.
  * @throws Error with a message for the task's status
  */
 export async function nodeContainer(

@@ -18,7 +18,7 @@ interface WantedImage {
   image: string;
   /** Pull it even if the engine has it. */
   force: boolean;
-  /** The task's URIs may have brought credentials into it. */
+  /** The task's sandbox, into which its URIs may have fetched registry credentials. */
   sandbox: string;
   /** A Docker configuration with credentials, as JSON; it has precedence over the agent's. */
   config?: string;
@@ -64,14 +64,8 @@ export function createImages(engine: Engine, flags: DockerFlags): Images {
     async fetch(wanted, signal) {
       const { image, force } = wanted;
       if (image === '') throw new Error('the task names no image');
-      if (
-        !force &&
-        (await untilAborted(
-          whileAway(() => engine.findImage(image), signal, timeoutMs),
-          signal,
-        ))
-      )
-        return;
+      const findLocalImage = () => whileAway(() => engine.findImage(image), signal, timeoutMs);
+      if (!force && (await untilAborted(findLocalImage(), signal))) return;
       try {
         await pull(wanted, signal);
       } catch (error) {

@@ -22,11 +22,11 @@ import { createContainerWatch } from './watch.ts';
 /** Runs tasks as containers of a Docker engine, which other agents may use too. */
 export interface DockerContainerizer {
   task(spec: TaskSpec): TaskBody;
-  /** Stops and removes a container whose task isn't wanted any more. */
+  /** Stops and removes a container whose task is no longer needed. */
   discard(containerId: string): void;
   /**
-   * Cleans up after earlier runs of this agent, once the engine answers: stops containers of forgotten tasks, and
-   * removes ended ones when it is time.
+   * Cleans up after earlier runs of this agent, once the engine responds: stops orphaned containers, and schedules the
+   * removal of ended ones.
    * @param isKnown whether a container belongs to a task that may still run
    */
   tidy(isKnown: (containerId: string) => boolean): void;
@@ -49,7 +49,7 @@ export interface DockerContainerizerOptions {
   log: Logger;
 }
 
-/** Longer timers aren't possible. */
+/** Node.js doesn't support longer timers. */
 const longestTimerMs = 2 ** 31 - 1;
 
 export function createDockerContainerizer(options: DockerContainerizerOptions): DockerContainerizer {

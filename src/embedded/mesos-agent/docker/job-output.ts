@@ -8,12 +8,18 @@ import { messageOf } from '../../../support/errors.ts';
 import { outputNames } from '../sandbox/trim.ts';
 import { withFiles } from './logs.ts';
 
-/** How the copy has ended. Times are milliseconds since 1970, on the engine's machine. */
+/**
+ * How the copy has ended. `tailAt` is when the last 250 to 500 kB of the output began to arrive. Times are milliseconds
+ * since 1970, on the engine's machine.
+ */
 export type JobOutput = { failure: string } | { endedAt: number; tailAt: number };
 
-/** After a container's exit, the engine waits this long for a reader to make room for the rest of the output. */
+/** After a container exits, the engine waits this long for a slow reader, and then drops the rest of the output. */
 const drainMs = 2000;
-/** The engine buffers 1 MB for a reader, so two of these steps are always a part of a full buffer. */
+/**
+ * The time is noted after each step of this size. The engine buffers 1 MB for a reader, so two steps are always less
+ * than a full buffer.
+ */
 const stepBytes = 250_000;
 
 /** Appends the streams of an attached container to the sandbox's files until they end. It never rejects. */

@@ -27,7 +27,7 @@ export function limitsOf(task: TaskInfo, limitCpus: boolean): Partial<HostConfig
   };
 }
 
-/** A limit above the request; undefined if it is infinite. */
+/** Returns the task's own limit for a resource, which may be above its request; undefined if it sets none. */
 function limitOf(task: TaskInfo, name: string): number | undefined {
   const value = task.limits?.[name]?.value;
   return value === undefined ? undefined : Number(value);

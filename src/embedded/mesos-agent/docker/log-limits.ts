@@ -1,6 +1,9 @@
 import type { HostConfig } from '../../../protocols/docker-request.ts';
 
-/** With only one file, the engine would drop the newest output too, and following it may hang. */
+/**
+ * The engine rotates its log between two files. With only one, it would drop the newest output too, and following the
+ * log may hang.
+ */
 const files = 2;
 
 /**

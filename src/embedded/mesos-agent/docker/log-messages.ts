@@ -1,12 +1,16 @@
+import { createFrameParser } from '../../../support/docker-frames.ts';
+
 /** A line of a container's output, or a part of a long one. */
 export interface LogMessage {
   stream: 'stdout' | 'stderr';
-  /** When the engine got it, as text that sorts by time; the parts of a line may share it. Empty if there is none. */
+  /**
+   * When the engine received the message, as text that sorts by time, or empty if unknown. The parts of a line may
+   * share a time.
+   */
   time: string;
   data: Buffer;
 }
 
-const headerBytes = 8;
 const timestamp = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+(?:Z|[+-]\d\d:\d\d) /;
 const leadingTimestamp = new RegExp(`^${timestamp.source}`);
 const longestTimestamp = 36;
@@ -20,30 +24,32 @@ const partBytes = 16 << 10;
  * @returns a function to call with each chunk, and at the end without one; it throws an Error for an invalid frame
  */
 export function createMessageParser(terminal: boolean): (chunk?: Buffer) => LogMessage[] {
+  if (terminal) return createTerminalParser();
+  const parseFrames = createFrameParser();
+  return (chunk) => (chunk ? parseFrames(chunk).map(({ stream, data }) => toLogMessage(stream, data)) : []);
+}
+
+function createTerminalParser(): (chunk?: Buffer) => LogMessage[] {
   let rest: Buffer = Buffer.alloc(0);
   return (chunk) => {
     const data = chunk ? Buffer.concat([rest, chunk]) : rest;
     const messages: LogMessage[] = [];
-    let at = 0;
+    let start = 0;
     for (;;) {
-      const end = terminal ? endOfLine(data, at, !chunk) : endOfFrame(data, at);
+      const end = endOfLine(data, start, !chunk);
       if (end === undefined) break;
-      const stream = !terminal && data[at] === 2 ? 'stderr' : 'stdout';
-      const from = terminal ? at : at + headerBytes;
-      const time = leadingTimestamp.exec(data.toString('latin1', from, Math.min(end, from + longestTimestamp)))?.[0];
-      messages.push({ stream, time: time?.trimEnd() ?? '', data: data.subarray(from + (time?.length ?? 0), end) });
-      at = end;
+      messages.push(toLogMessage('stdout', data.subarray(start, end)));
+      start = end;
     }
-    rest = data.subarray(at);
+    rest = data.subarray(start);
     return messages;
   };
 }
 
-function endOfFrame(data: Buffer, at: number): number | undefined {
-  if (data.length < at + headerBytes) return undefined;
-  if (data.readUInt8(at) > 2 || data.readUIntBE(at + 1, 3) !== 0) throw new Error('the output has no frames');
-  const end = at + headerBytes + data.readUInt32BE(at + 4);
-  return end <= data.length ? end : undefined;
+/** Separates the leading timestamp from the container's own output. */
+function toLogMessage(stream: LogMessage['stream'], line: Buffer): LogMessage {
+  const prefix = leadingTimestamp.exec(line.toString('latin1', 0, longestTimestamp))?.[0] ?? '';
+  return { stream, time: prefix.trimEnd(), data: line.subarray(prefix.length) };
 }
 
 /** A part of a long line ends where the timestamp of the next one begins. */

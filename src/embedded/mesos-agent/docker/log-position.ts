@@ -1,8 +1,8 @@
 import type { LogMessage } from './log-messages.ts';
 
 /**
- * How much of one of a container's streams is in the sandbox: all messages before `time`, and so many bytes of those
- * with that time. Without a time, the bytes count from the stream's beginning.
+ * How much of a container's stdout or stderr has been copied to the sandbox: all messages before `time`, and `bytes`
+ * bytes of those with exactly that time. If `time` is empty, `bytes` counts from the stream's beginning.
  */
 export interface LogPosition {
   time: string;
@@ -10,9 +10,10 @@ export interface LogPosition {
 }
 
 /**
- * For one reading of a stream, which may go back to earlier messages at any time.
- * @param now milliseconds since 1970
- * @returns a function to call with each message; it returns what of it is new, and the position after that
+ * Filters out what was copied already, for one read of a stream. The engine may go back to earlier messages at any
+ * time.
+ * @param now returns milliseconds since 1970
+ * @returns a function to call with each message; it returns the message's new bytes, and the position after them
  */
 export function skipTo(
   start: LogPosition,
@@ -44,8 +45,8 @@ export function skipTo(
 }
 
 /**
- * The stored form of a position. It is stored before each write, with the file's size after that, so that it is right
- * whenever the agent is killed.
+ * Formats the positions before and after a write, with the file's size after the write. This is stored before writing,
+ * so the file's actual size tells which position is right, whenever the agent is killed.
  */
 export function formatPosition(before: LogPosition, after: LogPosition, size: number): string {
   return [before.time, before.bytes, after.time, after.bytes, size].join();

@@ -1,7 +1,8 @@
 /**
- * One reading of a container's logs. Following them isn't reliable when the engine rotates them (seen with 20.10): it
- * may send the beginning of the new file twice, and skips whole files for a reader that has fallen behind. Only what it
- * has at the time of a request is sent without gaps.
+ * Decides what to copy during one request for a container's logs, and when to make a new request. Following the logs
+ * isn't reliable when the engine rotates them (seen with 20.10): it may send the beginning of the new file twice, and
+ * it skips whole files for a reader that has fallen behind. Only the messages that exist at the time of a request are
+ * sent without gaps.
  */
 import type { LogMessage } from './log-messages.ts';
 import { type LogPosition, skipTo } from './log-position.ts';
@@ -9,9 +10,9 @@ import { type LogPosition, skipTo } from './log-position.ts';
 type Stream = LogMessage['stream'];
 
 export interface ReadingOptions {
-  /** What is in the sandbox when the reading begins. */
+  /** How much of each stream is in the sandbox when the read begins. */
   copied: Readonly<Record<Stream, LogPosition>>;
-  /** Whether all that the engine has was requested, not only the last messages. */
+  /** Whether all messages were requested, and not only the last ones. */
   isWhole: boolean;
   /** The least time in which the engine can fill a file of its logs. */
   fileMs: number;
@@ -20,15 +21,18 @@ export interface ReadingOptions {
 }
 
 export interface ReadingStep {
-  /** What is new, and the position after it. */
+  /** The output that isn't in the sandbox yet, with the position after each part. */
   fresh: { stream: Stream; data: Buffer; position: LogPosition }[];
   /** Whether the engine has dropped output that the sandbox may lack. */
   hasGap: boolean;
-  /** Set if the reading has to end here; which messages to request next. */
+  /** If this is set, the read must end here, and these messages must be requested next. */
   again?: 'last' | 'all';
 }
 
-/** The time of the newest message in the sandbox; empty if only a reading of all messages can tell what is new. */
+/**
+ * Returns the time of the newest message in the sandbox, or an empty string if only reading all messages can tell what
+ * is new.
+ */
 export function newestTime({ stdout, stderr }: ReadingOptions['copied']): string {
   if ([stdout, stderr].some(({ time, bytes }) => time === '' && bytes > 0)) return '';
   return stdout.time > stderr.time ? stdout.time : stderr.time;
@@ -48,7 +52,7 @@ export function beginReading(options: ReadingOptions): (messages: readonly LogMe
     const receivedAt = now();
     for (const message of messages) {
       const writtenAt = Date.parse(message.time);
-      // The container has paused, or the engine has skipped a file.
+      // A gap in time after a late message means that the container was quiet, or that the engine has skipped a file.
       if (last?.isLate && writtenAt > requestedAt && writtenAt - last.writtenAt > fileMs)
         return { ...step, again: 'last' };
       last = { writtenAt, isLate: receivedAt - writtenAt > fileMs };

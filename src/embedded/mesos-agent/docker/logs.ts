@@ -73,7 +73,7 @@ export function followLogs(
       const response = await engine.logs(container, { follow, tail: isWhole ? 'all' : lastMessages }, signal);
       wanted = undefined;
       for await (const messages of messagesOf(response, options.terminal)) {
-        // The next agent may be writing already.
+        // After an abort, the agent's next run may be writing to the files already.
         signal.throwIfAborted();
         const step = take(messages);
         appendAll(copy, step);
@@ -107,7 +107,10 @@ export function followLogs(
   };
 }
 
-/** How many messages to request at first when a reading continues; that is far cheaper than all of them. */
+/**
+ * A read that continues an earlier one first requests only this many messages, which is far cheaper than requesting
+ * all.
+ */
 const lastMessages = 2000;
 
 async function* messagesOf(response: AsyncIterable<Buffer>, terminal: boolean): AsyncIterable<LogMessage[]> {
@@ -128,7 +131,9 @@ interface Copy {
 const missingOutput =
   'devcluster: older output may be missing: Docker rotated its log (budgets.output) before the agent had read it';
 
-/** Without a stored position, all that the file has got since the container's start is from the container. */
+/**
+ * Without a stored position, everything that was added to the file since the container's start counts as copied output.
+ */
 function loadPosition(sandbox: string, name: Stream, file: FileHandle, start: number): LogPosition {
   const { size } = fstatSync(file.fd);
   const stored = parsePosition(readNote(sandbox, `${name}-copied`), size);
@@ -147,7 +152,10 @@ function appendAll(copy: Copy, { fresh, hasGap }: ReadingStep): void {
   }
 }
 
-/** It is synchronous, so that neither trimming nor the agent's end comes between its steps. @throws system errors */
+/**
+ * This function is synchronous, so that neither trimming nor the agent's shutdown can come between its steps. @throws
+ * system errors
+ */
 function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer, position: LogPosition): void {
   const { fd } = files[name];
   const { size } = fstatSync(fd);
@@ -155,7 +163,7 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
   try {
     for (let at = 0; at < data.length; ) at += writeSync(fd, data, at);
   } catch (error) {
-    // A full disk may have taken a part, which the next attempt would repeat.
+    // On a full disk, a part may have been written, which the next attempt would repeat.
     ftruncateSync(fd, size);
     throw error;
   }

@@ -9,21 +9,22 @@ import { wrapToSignalTree } from './signal-tree.ts';
 import type { TaskContainer, TaskContainerContext } from './task-container.ts';
 
 export interface MesosContainerContext extends Omit<TaskContainerContext, 'name'> {
-  /** The engine's name for it. */
+  /** The name or id of the image in the Docker engine. */
   image: string;
   /** The image's own settings for containers. */
   config: NonNullable<ImageInspect['Config']>;
   at: TaskNetwork;
   /** The agent's variables for the task, without the command's own. */
   environment: Environment;
-  /** Undefined: the agent's own user, which is root wherever there are containers. */
+  /** Undefined means the agent's own user, which is root wherever there are containers. */
   user: { uid: number; gid: number } | undefined;
 }
 
 /**
- * A container with an image as Mesos' own containerizer runs it, but created by the engine: the image's user and stop
- * signal are ignored, it starts in its sandbox unless the image has a working directory, and its command isn't the
- * first process. Sources: docs/container-image.md and src/slave/containerizer/mesos/containerizer.cpp of Apache Mesos.
+ * Builds the Docker request for a task of the Mesos containerizer, so that it behaves as it would upstream: the image's
+ * user and stop signal are ignored, the task starts in its sandbox unless the image has a working directory, and its
+ * command isn't the first process. Sources: docs/container-image.md and src/slave/containerizer/mesos/containerizer.cpp
+ * of Apache Mesos.
  * @throws RequestError
  */
 export function mesosContainer(task: TaskInfo, context: MesosContainerContext): TaskContainer {
@@ -31,7 +32,7 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
   const { network, forwards } = context.at;
   const { hostname, linux_info: linux, tty_info: terminal } = task.container ?? {};
   const line = programOf(task.command ?? {}, config);
-  // A command in the background would lose its terminal.
+  // The wrapper runs its command in the background, where the command would lose its terminal.
   const [program = '', ...args] = terminal ? line : wrapToSignalTree(line);
   const request: ContainerRequest = {
     Image: context.image,
@@ -68,23 +69,22 @@ export function mesosContainer(task: TaskInfo, context: MesosContainerContext): 
  */
 function programOf(command: CommandInfo, { Entrypoint, Cmd }: MesosContainerContext['config']): string[] {
   if (command.shell !== false || command.value !== undefined) return commandLine(command);
-  const given = command.arguments ?? [];
-  const [first, ...rest] = Cmd ?? [];
-  const line = Entrypoint?.length
-    ? [...Entrypoint, ...(given.length > 0 ? given : (Cmd ?? []))]
-    : first === undefined
-      ? []
-      : [first, ...(given.length > 0 ? given : rest)];
-  if (line.length === 0) throw new RequestError('No executable is found');
-  return line;
+  const taskArguments = command.arguments?.length ? command.arguments : undefined;
+  if (Entrypoint?.length) return [...Entrypoint, ...(taskArguments ?? Cmd ?? [])];
+  const [program, ...imageArguments] = Cmd ?? [];
+  if (program === undefined) throw new RequestError('No executable is found');
+  return [program, ...(taskArguments ?? imageArguments)];
 }
 
-/** Unless a container has its own shared memory, it uses that of its node, where executors run, too. */
+/** Returns the IPC mode for SHARE_PARENT: the container uses the shared memory of its node, where executors run too. */
 function parentOf({ nodeContainer }: MesosContainerContext['placement']): string {
   return nodeContainer === undefined ? 'host' : `container:${nodeContainer}`;
 }
 
-/** The agent's variables, then the image's, which the engine adds, then the command's own. */
+/**
+ * In rising order of precedence, a task gets the agent's variables, the image's (which the engine adds), and the
+ * command's own.
+ */
 function environmentOf({ environment, config, variables, mappedSandbox }: MesosContainerContext): Environment {
   const ofImage = new Set(['PATH', ...(config.Env ?? []).map((entry) => entry.replace(/=.*/s, ''))]);
   const inherited = Object.entries(environment).filter(([name]) => !ofImage.has(name));

@@ -34,8 +34,8 @@ export async function prepareMounts({ tools, docker, spec }: DockerTask): Promis
 }
 
 /**
- * The other volumes of a Mesos container: folders of the machine, of its sandbox or its group's, and volumes of the
- * engine.
+ * Prepares the volumes of a Mesos container that aren't secrets: folders of the machine, of the task's or its group's
+ * sandbox, and Docker volumes.
  * @throws VolumeError
  */
 export async function volumeMounts({ tools, docker, spec }: DockerTask): Promise<Mount[]> {

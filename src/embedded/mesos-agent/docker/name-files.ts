@@ -1,5 +1,5 @@
 /**
- * The `/etc/hosts` and `/etc/resolv.conf` of a container on its node's network. On a real host network, Docker copies
+ * The `/etc/hosts` and `/etc/resolv.conf` of a container on its node's network. On the host network, Docker copies
  * the host's files and applies `--add-host` and the `--dns` options to them. It rejects or drops these options for a
  * container that joins another one's network, so the agent does the same with the node's files.
  */

@@ -9,16 +9,16 @@ import type { Placement } from './placement.ts';
 export interface ContainerNetwork {
   /** The `NetworkMode` in the engine's API. */
   mode: string;
-  /** Whether it uses another container's network namespace, or none: then it has no address and ports of its own. */
+  /** Whether the container uses another network namespace, or none. It then has no address and ports of its own. */
   shared: boolean;
   /** Further networks of the task. */
   others: readonly string[];
   /**
-   * The network that connects it with its node and the cluster's DNS servers. The container joins it even if the task
-   * only names others: Docker isolates bridges, and connecting nodes to those would change their addresses.
+   * The network that connects the container with its node and the cluster's DNS servers. The container joins it even if
+   * the task only names others: Docker isolates bridges, and connecting nodes to those would change their addresses.
    */
   reachedIn: string;
-  /** As `default_container_dns` distinguishes them. */
+  /** The network mode by which an entry of `default_container_dns` is chosen. */
   kind: 'HOST' | 'BRIDGE' | 'NONE' | 'USER';
 }
 
@@ -30,9 +30,9 @@ export interface TaskNetwork {
 }
 
 /**
- * HOST tasks use their node's network namespace, BRIDGE tasks the cluster's network, USER tasks the network that they
- * name. Outside of a cluster, an agent uses the engine's host and its default bridge, like the real one. A parameter
- * `net` or `network` overrides all that.
+ * HOST tasks use their node's network namespace, BRIDGE tasks the cluster's network, and USER tasks the network that
+ * they name. Outside of a cluster, an agent uses the engine's host and its default bridge, like the upstream agent. A
+ * Docker parameter `net` or `network` overrides the task's mode.
  * @throws RequestError
  */
 export function networkOf(container: ContainerInfo, placement: Placement): ContainerNetwork {

@@ -50,7 +50,7 @@ export function taskContainer(task: TaskInfo, context: TaskContainerContext): Ta
     HostConfig: {
       NetworkMode: network.mode,
       Binds: binds,
-      // Not a bind in text form, since ids of executors may contain colons.
+      // The sandbox is a mount and not a `source:target` bind, since the ids of executors may contain colons.
       Mounts: [
         ...context.mounts,
         { Type: 'bind', Source: context.sandbox, Target: context.mappedSandbox, ReadOnly: false },
@@ -113,31 +113,38 @@ function volumesOf(container: ContainerInfo, context: TaskContainerContext): { b
   const binds: string[] = [];
   let driver: string | undefined;
   for (const volume of container.volumes ?? []) {
-    const target = isAbsolute(volume.container_path)
-      ? volume.container_path
-      : join(context.mappedSandbox, volume.container_path);
-    const mode = volume.mode === 'RO' ? 'ro' : 'rw';
     const named = dockerVolume(volume);
     if (volume.host_path !== undefined) {
-      if (!isAbsolute(volume.host_path) && !isAbsolute(volume.container_path))
-        throw new RequestError(
-          `Both host_path '${volume.host_path}' and container_path '${volume.container_path}' of a volume are relative`,
-        );
-      const source = isAbsolute(volume.host_path) ? volume.host_path : inSandbox(volume.host_path, context);
-      binds.push(`${source}:${target}:${mode}`);
+      binds.push(formatBind(resolveHostPath(volume.host_path, volume, context), volume, context));
     } else if (named) {
       if (driver !== undefined && named.driver !== undefined && named.driver !== driver)
         throw new RequestError('Only one volume driver is supported');
       driver = named.driver ?? driver;
-      binds.push(`${named.name}:${target}:${mode}`);
+      binds.push(formatBind(named.name, volume, context));
     } else if (!volume.source) throw new RequestError('Host path or volume source is required');
   }
   return { binds, ...(driver === undefined ? {} : { driver }) };
 }
 
+/** Formats a volume like the value of `docker run --volume`. A relative container path is relative to the sandbox. */
+function formatBind(source: string, { container_path: path, mode }: Volume, context: TaskContainerContext): string {
+  const target = isAbsolute(path) ? path : join(context.mappedSandbox, path);
+  return `${source}:${target}:${mode === 'RO' ? 'ro' : 'rw'}`;
+}
+
+/** @throws RequestError */
+function resolveHostPath(hostPath: string, { container_path }: Volume, context: TaskContainerContext): string {
+  if (isAbsolute(hostPath)) return hostPath;
+  if (isAbsolute(container_path)) return inSandbox(hostPath, context);
+  throw new RequestError(
+    `Both host_path '${hostPath}' and container_path '${container_path}' of a volume are relative`,
+  );
+}
+
 /**
- * The real folder for a path in the sandbox. A persistent volume appears there only inside the container, so the engine
- * needs the folder with its data; this is how it can be mounted at an absolute path.
+ * Returns the folder on the machine for a path in the sandbox. A persistent volume only appears in the sandbox inside
+ * the container, so the engine needs the folder with the volume's data. This is how such a volume can be mounted at an
+ * absolute path.
  */
 function inSandbox(path: string, { sandbox, mappedSandbox: mapped, mounts }: TaskContainerContext): string {
   return mounts.find(({ Target }) => Target === join(mapped, path))?.Source ?? join(sandbox, path);

@@ -1,4 +1,7 @@
-/** Starts a task's container: sandbox, files, image, container. */
+/**
+ * Starts a task's container in these steps: create the sandbox, fetch the task's files, pull the image, and create and
+ * start the container. Tasks of both the Docker containerizer and the Mesos containerizer take this path.
+ */
 import { isJobTask } from '../../../protocols/budgets.ts';
 import { taskLabels } from '../../../protocols/docker-labels.ts';
 import { messageOf } from '../../../support/errors.ts';
@@ -48,7 +51,8 @@ export async function startContainer(
   try {
     return { ...(await untilAborted(launched, killed)), at: described, joined, sizes };
   } catch (error) {
-    // A hanging engine may still start it. If the agent is ending, the next one takes it over.
+    // A hanging engine may still start the container, so remove it afterwards. If the agent is stopping, its next run
+    // takes the container over.
     if (!life.signal.aborted) void launched.catch(() => {}).then(() => docker.discard(name));
     throw isDockers(spec.task) && !killed.aborted ? await inWordsOfDocker(spec, error) : error;
   }
@@ -61,7 +65,7 @@ export function networkOfTask({ docker, spec }: DockerTask, joined: OpenNetwork 
   return mesosNetwork(joined ? [{ name: joined.mode }] : spec.networks, docker.placement);
 }
 
-/** Everything that the container needs is there. */
+/** The result of preparing a task's sandbox and image, from which the request for its container is built. */
 interface Prepared {
   joined?: OpenNetwork | undefined;
   /** @throws Error with a message for the task's status */
@@ -104,7 +108,7 @@ async function prepareMesos(task: DockerTask, signal: AbortSignal): Promise<Prep
   return { joined, describe: (labels) => mesosContainer(spec.task, { ...container, labels, at }) };
 }
 
-/** Creates the sandbox with the task's files, and what both kinds of containers need. */
+/** Creates the sandbox with the task's files, and collects the settings that both containerizers need. */
 async function prepareFiles(task: DockerTask, signal: AbortSignal) {
   const { tools, docker, spec } = task;
   const user = await prepareSandbox(tools, spec, signal);
@@ -118,7 +122,7 @@ async function prepareFiles(task: DockerTask, signal: AbortSignal) {
   };
 }
 
-/** @returns the image's name; without an image that of the node, since the task expects its programs */
+/** @returns the image's name. A task without an image gets the node's, since it expects the node's programs. */
 async function fetchMesosImage({ docker, spec, tools }: DockerTask, signal: AbortSignal): Promise<string> {
   const { container } = spec.task;
   const name = imageOf(container);
@@ -140,9 +144,10 @@ async function launch(
   signal: AbortSignal,
   onPrepared: () => void,
 ): Promise<Pick<RunningContainer, 'id' | 'jobOutput'>> {
-  const { docker, name, spec, life } = task;
-  // Swarm looks for the container at the task's first status. The engine's refusal still comes after that.
-  const id = await createContainer(docker, name, spec.containerId, described, signal).finally(onPrepared);
+  const { docker, spec, life } = task;
+  // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
+  // the request, the failure still follows that update.
+  const id = await createContainer(docker, spec.containerId, described, signal).finally(onPrepared);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
   const attach = () => docker.engine.attach(id, life.signal);
@@ -153,7 +158,7 @@ async function launch(
   return { id, ...job };
 }
 
-/** What `docker run` would have said. */
+/** Converts an error to the message that upstream reports when `docker run` fails in this way. */
 async function inWordsOfDocker({ directory }: TaskSpec, error: unknown): Promise<ExecutorError> {
   const message = messageOf(error);
   if (!(error instanceof EngineError)) return new ExecutorError(`Failed to run docker container: ${message}`);

@@ -85,20 +85,28 @@ async function resume(task: DockerTask, stopped: boolean): Promise<Started | und
   return { ...started, runningForMs: Math.max(0, docker.clock.now() - Date.parse(StartedAt)) };
 }
 
-/** The container, if it was started, and its group's network. @throws if that is gone */
+/**
+ * Finds the container that the agent's previous run started, and its group's network. A container that was only created
+ * is removed.
+ * @throws if the group's network is gone
+ */
 async function find(
   task: DockerTask,
 ): Promise<{ info: ContainerInspect; isLost?: true; joined?: OpenNetwork | undefined } | undefined> {
   const { docker, life, group, name } = task;
   const info = await retry(() => docker.engine.inspect(name), { delayMs: 100, signal: life.signal });
-  if (info?.State.Status === 'created') docker.discard(info.Id);
-  else if (info?.State.Running)
-    return (await isStale(task, info)) ? { info, isLost: true } : { info, joined: await group?.opened };
-  else if (info) return { info };
-  return undefined;
+  if (!info) return undefined;
+  if (info.State.Status === 'created') {
+    docker.discard(info.Id);
+    return undefined;
+  }
+  if (!info.State.Running) return { info };
+  return (await isStale(task, info)) ? { info, isLost: true } : { info, joined: await group?.opened };
 }
 
-/** A container has lost its network for good when the one whose namespace it joined has ended or restarted since. */
+/**
+ * A container has permanently lost its network if the container whose namespace it joined has ended or restarted since.
+ */
 async function isStale({ docker, life }: DockerTask, info: ContainerInspect): Promise<boolean> {
   const holder = /^container:(.+)/.exec(info.HostConfig.NetworkMode)?.[1];
   if (holder === undefined) return false;
@@ -113,7 +121,7 @@ function startOf(info: ContainerInspect): LogSizes {
   return { stdout: stdout || 0, stderr: stderr || 0 };
 }
 
-/** Follows a container to its end: its node's ports, its output, and its state. */
+/** Supervises a started container until it ends: forwards its ports, copies its output, and watches its state. */
 async function follow(task: DockerTask, container: RunningContainer): Promise<Started> {
   const { docker, spec, life, group } = task;
   const { id, at, joined, sizes } = container;
@@ -194,7 +202,7 @@ async function forward(
   }
 }
 
-/** Looks whether the container has ended, or has another address. */
+/** Checks whether the container has ended, or has another address. */
 async function lookAt(task: DockerTask, container: RunningContainer, again: () => void): Promise<void> {
   const { docker, life } = task;
   const { signal } = life;
@@ -220,7 +228,7 @@ async function end(task: DockerTask, container: RunningContainer, info: Containe
   forwarder?.close();
   if (!info) return onEnd({ failure: 'Failed to get exit status of container: somebody else removed it' });
   const { ExitCode: status, OOMKilled, FinishedAt } = info.State;
-  // A job's client takes the task's end for the end of its output, so that is copied however long it takes.
+  // A job's client assumes that the output is complete when the task ends, so wait for the copy however long it takes.
   const loss = isJobTask(spec.task) && findOutputLoss(await container.jobOutput, Date.parse(FinishedAt));
   const settle = async () => {
     const inTime = new AbortController();
@@ -230,8 +238,10 @@ async function end(task: DockerTask, container: RunningContainer, info: Containe
   };
   const settled = settle();
   const how = (isDockers(spec.task) ? undefined : endBySignal(status)) ?? { status };
+  // With the Docker containerizer, only a container that ended by SIGKILL (status 137) has failed for lack of memory.
+  const exceededMemory = (status === 137 || !isDockers(spec.task)) && (OOMKilled || outOfMemory);
   if (loss && status === 0) onEnd({ failure: `${lostOutputPrefix}${loss}`, settled });
-  else onEnd({ how, outOfMemory: (status === 137 || !isDockers(spec.task)) && (OOMKilled || outOfMemory), settled });
+  else onEnd({ how, outOfMemory: exceededMemory, settled });
   await settled;
 }
 

@@ -25,7 +25,7 @@ export interface DockerTools {
   placement: Placement;
   /** The address of the agent and its node. */
   ip: string;
-  /** Known once the agent has registered. */
+  /** The id is known once the agent has registered. */
   agentId: () => string;
   flags: DockerFlags;
   /** Labels that identify all of this agent's containers. */
@@ -35,7 +35,7 @@ export interface DockerTools {
   fetchImage: Images['fetch'];
   /** Networks of task groups, by the ids of their executors. */
   readonly groups: Map<string, GroupNetwork>;
-  /** Removes an ended container when it is time. */
+  /** Removes an ended container after `docker_remove_delay`. */
   retire(container: ContainerInspect): void;
   /** Removes a container at once, or as soon as the engine is back. */
   discard(container: string): void;
@@ -47,9 +47,9 @@ export interface GroupNetwork {
   readonly id: string;
   /** Resolves when containers can join it; rejects with an error whose message is for their statuses. */
   readonly opened: Promise<OpenNetwork>;
-  /** Aborted when it isn't needed any more, or the agent ends. */
+  /** This is aborted when the network is no longer needed, or the agent stops. */
   readonly life: AbortController;
-  /** Aborted when the container that holds it has ended unexpectedly. */
+  /** This is aborted when the container that holds the network has ended unexpectedly. */
   readonly lost: AbortController;
   members: number;
   forwarder: Forwarder | undefined;
@@ -59,9 +59,9 @@ export interface GroupNetwork {
 export interface OpenNetwork {
   /** The `NetworkMode` for joining it. */
   mode: string;
-  /** The group's networks with its addresses there. */
+  /** The group's networks, with the group's address in each. */
   infos: NetworkInfo[];
-  /** Its address for the node. */
+  /** The address at which the node reaches the group. */
   reachedAt: string;
 }
 
@@ -72,7 +72,7 @@ export interface DockerTask {
   readonly spec: TaskSpec;
   /** The container's name. */
   readonly name: string;
-  /** Aborted when the task is over, or when the agent ends. */
+  /** This is aborted when the task has ended, or the agent stops. */
   readonly life: AbortController;
   readonly onEnd: (end: TaskEnd) => void;
   /** Undefined unless its group has a network of its own. */
@@ -81,12 +81,12 @@ export interface DockerTask {
 
 /** A container that was started by this agent or an earlier one. */
 export interface RunningContainer {
-  /** The engine's id. */
+  /** The container's id in the Docker engine. */
   id: string;
   at: TaskNetwork;
   /** The group's network, if the container is in it. */
   joined?: OpenNetwork | undefined;
-  /** The sizes of the sandbox's files before it wrote anything. */
+  /** The sizes of the sandbox's `stdout` and `stderr` before the container wrote anything. */
   sizes: LogSizes;
   forwarder?: Forwarder;
   output?: LogFollower;

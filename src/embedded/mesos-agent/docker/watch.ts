@@ -1,7 +1,8 @@
+import { createBackoff } from '../../../support/backoff.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
 import type { Engine } from './engine.ts';
 
-/** Watches containers by the engine's stream of events, with one connection for all of an agent's. */
+/** Watches containers by the engine's stream of events. All containers of an agent share one connection. */
 export interface ContainerWatch {
   /**
    * Calls back for every event of the container, and whenever events may have been missed: after the stream has begun
@@ -13,8 +14,7 @@ export interface ContainerWatch {
 }
 
 const actions = ['start', 'die', 'oom', 'destroy'];
-const firstPauseMs = 100;
-const longestPauseMs = 1000;
+const reconnectPolicy = { firstMs: 100, maxMs: 1000 };
 
 /** @param labels of all containers of this agent; the stream is only open while something is watched */
 export function createContainerWatch(
@@ -25,11 +25,11 @@ export function createContainerWatch(
   const watchers = new Map<string, Set<(action: string | undefined) => void>>();
   let stream: AbortController | undefined;
   let cancelAgain: Cancel | undefined;
-  let pauseMs = firstPauseMs;
+  const backoff = createBackoff(reconnectPolicy);
 
   const follow = async (signal: AbortSignal): Promise<void> => {
     const events = await engine.events(labels, actions, signal);
-    pauseMs = firstPauseMs;
+    backoff.reset();
     for (const set of [...watchers.values()]) for (const notify of [...set]) notify(undefined);
     for await (const { Action, Actor } of events)
       for (const notify of [...(watchers.get(Actor.ID) ?? [])]) notify(Action);
@@ -45,8 +45,7 @@ export function createContainerWatch(
         if (stream !== own) return;
         stream = undefined;
         if (watchers.size === 0) return;
-        cancelAgain = clock.after(pauseMs, open);
-        pauseMs = Math.min(2 * pauseMs, longestPauseMs);
+        cancelAgain = clock.after(backoff.next(), open);
       });
   };
 

@@ -13,9 +13,9 @@ import { closeRun, killProgram, runOf } from './program.ts';
 
 /** The connection of an executor that subscribes, in either protocol. */
 export interface Subscriber {
-  /** Begins the answer, in the executor's encoding. */
+  /** Opens the stream of events to the executor, in the executor's encoding. */
   open(onClose: () => void): RecordStream;
-  /** The libprocess id, if it uses that protocol. */
+  /** The executor's libprocess id, if it uses that protocol. */
   driver?: string;
 }
 
@@ -23,12 +23,12 @@ const heartbeatMs = 30 * 60_000;
 
 /**
  * How long to wait after a libprocess driver's registration before sending tasks. mesos-go's driver handles messages
- * concurrently, and Kubernetes' executor refuses tasks that overtake the registration; the real agent is never that
+ * concurrently, and Kubernetes' executor rejects tasks that overtake the registration. The upstream agent is never that
  * fast.
  */
 const driverPauseMs = 100;
 
-/** Passes the task to the executor once that has subscribed. */
+/** Sends the task to the executor, or queues it until the executor has subscribed. */
 export function launchOnCustom(agent: Agent, executor: AgentExecutor, task: AgentTask): void {
   const run = runOf(agent, executor);
   if (run.stream && run.queued.length === 0) handOver(run, task);
@@ -135,10 +135,10 @@ export function subscribe(
 
 export function takeUpdate(agent: Agent, executor: AgentExecutor, status: TaskStatus): void {
   const task = executor.tasks.get(status.task_id.value);
-  // Repeated after a lost connection: it was passed on already.
+  // An executor repeats updates after a lost connection. One that is pending here was passed on already.
   if (!task || task.pending.some((pending) => pending.uuid === status.uuid)) return;
   const { state, message, reason, healthy, check_status, data, labels, uuid } = status;
-  // It could never be acknowledged, and would be repeated forever.
+  // An update with an invalid uuid could never be acknowledged, and would be repeated forever.
   if (uuid !== undefined && uuidProblem(uuid) !== undefined) return;
   const pid = agent.executors.get(executor)?.program?.pid;
   const container_status = {

@@ -1,6 +1,6 @@
 /**
- * Stores the addresses of executors' drivers. After a restart of the agent, drivers don't reconnect by themselves but
- * wait to be asked, so the real agent stores them, too.
+ * Checkpoints the libprocess addresses of executors' drivers. After a restart of the agent, drivers don't reconnect by
+ * themselves but wait to be asked, so the upstream agent stores their addresses too.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -48,7 +48,7 @@ export async function executorApi(
   }
 }
 
-/** Refuses invalid calls with the real agent's messages. @throws HttpError */
+/** Validates a status update, with the upstream agent's error messages. @throws HttpError */
 function checkedStatus(call: ExecutorCall, status: TaskStatus): TaskStatus {
   const { uuid, executor_id, source, state } = status;
   const [own, sender] = [

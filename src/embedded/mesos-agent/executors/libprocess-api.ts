@@ -103,7 +103,7 @@ function register(
   const executor = find(records, message);
   const agent_id = records.agent?.id;
   if (!executor || !agent_id) {
-    // It would wait for a task forever.
+    // An unknown executor is shut down, since it would wait for a task forever.
     const link = linkProcess(network, sender, from, () => {});
     link.send(...write<InternalShutdownExecutorMessage>('ShutdownExecutorMessage', {}));
     link.end();
@@ -133,7 +133,7 @@ function write<T extends object>(name: string, message: T): Written {
   return [`mesos.internal.${name}`, toProtobuf(`internal.${name}`, message)];
 }
 
-/** An event as a message for drivers; undefined for those that they don't know. */
+/** Converts an event of the HTTP API to a libprocess message. Returns undefined for events that drivers don't know. */
 function toMessage(
   event: ExecutorEvent,
   { executor, agentId, again }: { executor: AgentExecutor; agentId: string; again: boolean },

@@ -1,3 +1,5 @@
+/** Starts, watches and kills the process of a custom executor. custom-executors.ts exchanges the messages with it. */
+import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
 import type { FrameworkInfo, TaskStatusReason } from '../../../protocols/mesos/types.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { ProcessIdentity } from '../../../support/process.ts';
@@ -57,7 +59,7 @@ export function killProgram({ preparing, program }: ExecutorRun): void {
   program?.kill(0);
 }
 
-/** Releases its resources; the program itself keeps running. */
+/** Cancels the run's timers and ends its stream. The executor's program keeps running. */
 export function closeRun({ executors }: Agent, run: ExecutorRun): void {
   executors.delete(run.executor);
   run.cancelWait();
@@ -111,11 +113,17 @@ function awaitSubscription({ context }: Agent, run: ExecutorRun, ms: number, rea
 function watch(agent: Agent, run: ExecutorRun, program: RunningCommand): void {
   agent.outputBudget.watch(run.executor.directory);
   void program.exited.then((end) => {
-    const status = !end ? 0 : 'status' in end ? end.status << 8 : 9;
+    const status = toWaitStatus(end);
     const seconds = agent.flags.executorRegistrationTimeoutMs / 1000;
     const isLate = run.reason === 'REASON_EXECUTOR_REGISTRATION_TIMEOUT';
     takeEnd(agent, run, status, isLate ? `Executor did not register within ${seconds}secs` : 'Executor terminated');
   });
+}
+
+/** Encodes how a command ended in the format of wait(2). Every signal is reported as SIGKILL, and an unknown end as 0. */
+function toWaitStatus(end: CommandEnd | undefined): number {
+  if (!end) return 0;
+  return 'status' in end ? end.status << 8 : 9;
 }
 
 /** Handles the end of the program, and with it of its tasks. */

@@ -1,3 +1,4 @@
+/** Implements the agent's /files API, by which clients browse and read sandboxes. */
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, opendir, readFile } from 'node:fs/promises';
 import { dirname, join, normalize, relative } from 'node:path';
@@ -22,10 +23,10 @@ interface FileInfo {
   gid: string;
 }
 
-/** 400 for an invalid request, 404 if it doesn't exist, 503 while the file system doesn't answer. */
+/** The status is 400 for an invalid request, 404 for a missing file, and 503 while the file system is unresponsive. */
 type FilesStatus = 400 | 404 | 503;
 
-/** An error with the status to answer. */
+/** An error with the HTTP status for the response. */
 export class FilesError extends Error {
   readonly status: FilesStatus;
 
@@ -35,23 +36,23 @@ export class FilesError extends Error {
   }
 }
 
-/** Serves files below certain roots, under the same names as the real agent. */
+/** Serves files below certain roots, under the same names as the upstream agent. */
 export interface Files {
   /** The real folder or file for each virtual path. */
   roots(): Map<string, string>;
   /** Lists a folder, or only some entries if there are very many. A link out of the root is shown as a link. */
   browse(path: string): Promise<FileInfo[]>;
   /**
-   * Reads at most `most` bytes, by default 16 pages; without an offset only the size. If the output at the offset was
-   * dropped, it reads the oldest that is left.
+   * Reads at most `maxBytes`, by default 16 pages. Without an offset, only the size is returned. If the output at the
+   * offset was trimmed, the oldest remaining output is returned.
    */
   read(
     path: string,
     offset: number | undefined,
     length: number | undefined,
-    most?: number,
+    maxBytes?: number,
   ): Promise<Page & { size: number }>;
-  /** Opens a file for sending all that it has; the caller closes it. */
+  /** Opens a file for download. The caller closes it. */
   open(path: string): Promise<OpenFile>;
 }
 
@@ -62,21 +63,21 @@ interface Page {
 }
 
 interface OpenFile {
-  /** Without dropped output. */
+  /** The size without the output that was trimmed. */
   size: number;
-  /** That many bytes. @throws Error when the file was truncated or trimmed meanwhile */
+  /** Yields `size` bytes in total. @throws Error when the file was truncated or trimmed meanwhile */
   pages(): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
-/** A listing is built in memory and sent as one answer. */
+/** A listing is limited, since it is built in memory and sent as one response. */
 const mostEntries = 10_000;
 /**
  * Node.js has four threads for file access, and ZooKeeper's log needs one. A task may have a hanging file system in its
  * sandbox, which blocks each thread that accesses it.
  */
 const mostThreads = 2;
-/** Requests that wait longer for a thread are refused. */
+/** Requests that wait longer than this for a thread fail with 503. */
 const patienceMs = 5000;
 
 /**
@@ -208,7 +209,7 @@ function namesOf({ directory, frameworkId, info }: AgentExecutor): string[] {
   return [directory, latest, virtual];
 }
 
-/** Something below a root. */
+/** A requested path, resolved to a file or folder below one of the served roots. */
 interface Place {
   root: string;
   /** The requested path, relative to the root. */
@@ -217,7 +218,7 @@ interface Place {
   real: string;
 }
 
-/** The entry of a folder, or what it links to. */
+/** Returns the stats of a folder's entry. A link is only followed if it stays inside the root. */
 async function look({ root, inside, real }: Place, name: string): Promise<Stats> {
   const stats = await lstat(join(real, name));
   if (!stats.isSymbolicLink()) return stats;
@@ -282,8 +283,8 @@ export function modeText(mode: number): string {
 }
 
 /**
- * File content as text for JSON. A character that is cut at the end of a piece is left for the next one, so a client
- * that continues at the offset plus the text's length in bytes reads every byte once.
+ * Decodes file content as text for JSON. A character that is cut at the end of a page is left for the next page, so a
+ * client that continues at the offset plus the text's length in bytes reads every byte once.
  */
 export function pageText(data: Buffer, more: boolean): string {
   return data.toString('utf8', 0, (more && wholeCharacters(data)) || data.length);

@@ -14,7 +14,7 @@ import type { Files } from './files.ts';
 const tailBytes = 8192;
 const mostLength = 200;
 
-/** For Marathon's record of crashes. */
+/** The route that returns a task's most informative last line of output. Marathon adds it to its record of crashes. */
 export function lastLineRoute(agent: Agent, files: Files): Route {
   return {
     method: 'GET',
@@ -44,7 +44,7 @@ async function lastLineOf(agent: Agent, files: Files, taskId: string): Promise<s
   return undefined;
 }
 
-/** Only whole lines, since a part of a secret wouldn't be recognised. */
+/** Reads the end of an output file. Only whole lines are returned, since a part of a secret wouldn't be redacted. */
 async function tailOf(files: Files, path: string): Promise<string> {
   try {
     const { size } = await files.read(path, undefined, undefined);
@@ -59,7 +59,10 @@ async function tailOf(files: Files, path: string): Promise<string> {
   }
 }
 
-/** Also the lines of those with several, since only one line is kept. */
+/**
+ * Lists the values to redact. Each line of a multi-line secret is listed too, since only one line of output is
+ * returned.
+ */
 async function secretValues({ flags: { secretsDir: folder }, tools }: Agent): Promise<string[]> {
   if (folder === undefined) return [];
   const names = await readdir(folder, { recursive: true }).catch(() => []);

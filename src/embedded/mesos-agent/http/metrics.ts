@@ -5,7 +5,7 @@ import { type Agent, resourcesOf } from '../agent.ts';
 import { type AgentRecords, allocatedResources, executorsOf, stateOf, tasksOf } from '../records.ts';
 import { fetcherCacheBytes } from '../sandbox/fetcher.ts';
 
-/** GET /metrics/snapshot: flat names and numbers. Source: docs/monitoring.md of Apache Mesos, and a recorded answer. */
+/** Builds the body of GET /metrics/snapshot. Source: docs/monitoring.md of Apache Mesos, and a recorded response. */
 export function metricsView(agent: Agent): Record<string, number> {
   const { counters, gc, context, tools } = agent;
   const { records } = agent.journal;

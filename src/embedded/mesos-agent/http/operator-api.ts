@@ -55,7 +55,10 @@ const needPayload: ReadonlySet<AgentCallType> = new Set([
   'ATTACH_CONTAINER_OUTPUT',
 ]);
 
-/** The missing ones need containers of their own. */
+/**
+ * The handlers of calls with a single response. Calls without a handler need containers of their own, and get status
+ * 501.
+ */
 const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
   WAIT_NESTED_CONTAINER: (call, { sessions }) => sessions.wait(call.wait_nested_container!),
   WAIT_CONTAINER: (call, { sessions }) => sessions.wait(call.wait_container!),
@@ -101,7 +104,7 @@ const answers: Readonly<Partial<Record<AgentCallType, Answer>>> = {
     const { path, offset, length } = read_file!;
     if (offset < 0 || (length ?? 0) < 0) throw new HttpError(400, 'Negative offset or length');
     const { size, ...page } = await files.read(path, offset, length).catch(refused);
-    // This answer can't name another offset, so dropped output is zeros, as in the file.
+    // This response can't name another offset, so trimmed output is sent as zeros, as it is in the file.
     const dropped = Math.min(page.offset - offset, length ?? maxReadBytes, maxReadBytes);
     const data = page.offset > offset ? Buffer.alloc(dropped) : page.data;
     return { size, data: data.toString('base64') };
@@ -134,7 +137,7 @@ function executors(records: AgentRecords): object {
   });
 }
 
-/** Protobuf's JSON omits empty lists of messages; so do the recorded answers. */
+/** Protobuf's JSON omits empty lists of messages, and so do the recorded responses. */
 function lists(all: Record<string, object[]>): object {
   return Object.fromEntries(Object.entries(all).filter(([, list]) => list.length > 0));
 }

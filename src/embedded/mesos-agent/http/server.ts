@@ -84,7 +84,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
         own('/api/v1/executor'),
         ready((request, response) => executorApi(request, response, agent)),
       ),
-      // Drivers that the agent contacts during recovery answer at once.
+      // This route works during recovery, since the drivers that the agent contacts then respond at once.
       any(own('/mesos\\.internal\\.(?<name>\\w+)'), (request, response) => executorMessage(request, response, agent)),
       any(
         plain('/files/browse'),
@@ -190,7 +190,7 @@ async function readFile(request: HttpRequest, files: Files, path: string): Promi
     return { status: 200, headers: { 'Content-Type': rawRead.type, [rawRead.offsetHeader]: `${offset}` }, body: data };
   }
   const { data, offset, size } = await files.read(path, number('offset'), number('length'));
-  // Without an offset the answer has the file's end, from where a reader can go on.
+  // For a request without an offset, the response has the file's size as its offset, from where a reader can go on.
   const body = { data: pageText(data, offset + data.length < size), offset };
   return { status: 200, body };
 }

@@ -25,8 +25,8 @@ interface Listener {
 }
 
 /**
- * Further commands in running tasks, which the real agent calls nested containers, with input and output attached.
- * Source: the nested container calls of agent.proto, and src/slave/http.cpp of Apache Mesos.
+ * Runs additional commands in running tasks, with input and output attached. The upstream agent calls them nested
+ * containers. Source: the nested container calls of agent.proto, and src/slave/http.cpp of Apache Mesos.
  */
 export interface Sessions {
   /** LAUNCH_NESTED_CONTAINER_SESSION: streams all output, and ends the command when the client disconnects. */
@@ -34,7 +34,7 @@ export interface Sessions {
   /** ATTACH_CONTAINER_OUTPUT */
   attachOutput(call: Of<'attach_container_output'>, listener: Listener): Promise<typeof handled>;
   /**
-   * ATTACH_CONTAINER_INPUT: reads a stream of calls, the first of which names the container. Answers at the end of the
+   * ATTACH_CONTAINER_INPUT: reads a stream of calls, the first of which names the container. Responds at the end of the
    * stream.
    */
   attachInput(request: HttpRequest): Promise<HttpAnswer>;
@@ -67,14 +67,16 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
     const place = placeOf(records, id.value);
     if (!place) throw new HttpError(404, `Container ${textOf(id)} cannot be found`);
     const { task } = place;
-    // The real agent only attaches to commands that were started for this purpose, or that have a terminal.
+    // The upstream agent only attaches to commands that were started for this purpose, or that have a terminal.
     if (!task || !hasTerminal(task.info) || runsInDocker(task))
       throw new HttpError(500, 'I/O switchboard server was disabled for this container');
     return attachTerminal(place.directory).catch((error: unknown) => {
       throw new HttpError(500, `The terminal of the task can't be reached: ${messageOf(error)}`);
     });
   };
-  /** Disconnects a client from a session that others use too, or from a task's terminal. */
+  /**
+   * Closes a client's attachment to a task's terminal. A launched session stays open, since other clients use it too.
+   */
   const leave = (id: ContainerID, session: Session) => {
     if (session !== sessions.get(id.value)) session.close();
   };
@@ -165,7 +167,7 @@ export function createSessions({ records, openInDocker, runsInDocker }: Sessions
 function takeInput(session: Session, { data, control }: AgentProcessIO): void {
   if (data) {
     const bytes = Buffer.from(data.data ?? '', 'base64');
-    // An empty piece marks the end of the input.
+    // An empty chunk marks the end of the input.
     if (bytes.length > 0) session.write(bytes);
     else session.end();
   }

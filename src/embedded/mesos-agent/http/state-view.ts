@@ -32,7 +32,9 @@ export const agentCapabilities = [
   'TASK_RESOURCE_LIMITS',
 ];
 
-/** GET /state. Source: Http::state in src/slave/http.cpp of Apache Mesos, and a recorded answer. */
+/**
+ * Builds the body of GET /state. Source: Http::state in src/slave/http.cpp of Apache Mesos, and a recorded response.
+ */
 export function stateView(agent: Agent): object {
   const { flags, masterHostname } = agent;
   const { records } = agent.journal;

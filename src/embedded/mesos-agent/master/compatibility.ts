@@ -9,9 +9,10 @@ import {
 import type { AgentInfo, Attribute, Resource } from '../../../protocols/mesos/types.ts';
 
 /**
- * Why an agent can't keep its old id after a change of its settings, or undefined if it can: `equal` requires
- * everything to be the same, `additive` allows more resources and attributes. Source: src/slave/compatibility.cpp of
- * Apache Mesos. Unlike there, an agent whose host name is an address may have a new one: its node was moved.
+ * Returns why an agent can't keep its id after its settings have changed, or undefined if it can. The policy `equal`
+ * requires everything to be the same, and `additive` allows more resources and attributes. Source:
+ * src/slave/compatibility.cpp of Apache Mesos. Unlike upstream, a host name that is an IP address may change, since
+ * devcluster may give a node another address.
  */
 export function refuseChange(old: AgentInfo, now: AgentInfo, policy: 'equal' | 'additive'): string | undefined {
   const moved = isIP(old.hostname) !== 0 && isIP(now.hostname) !== 0;
@@ -29,8 +30,8 @@ export function refuseChange(old: AgentInfo, now: AgentInfo, policy: 'equal' | '
 }
 
 /**
- * The total of an agent that may have got more resources since the master last changed its total by reservations and
- * volumes: these are kept, and the rest is what is configured now.
+ * Computes an agent's total resources when more may have been configured since the last checkpoint. Dynamic
+ * reservations and their volumes are kept from the checkpoint, and the rest is what is configured now.
  */
 export function totalWith(changed: readonly Resource[], configured: readonly Resource[]): Resource[] {
   const reserved = changed.filter(({ reservations = [] }) => reservations.some(({ type }) => type === 'DYNAMIC'));

@@ -18,7 +18,7 @@ export interface MasterLinkOptions {
   masters: Masters;
   /** Creates the registration message for every attempt. */
   registration: () => AgentMessage & { type: 'SUBSCRIBE' };
-  /** The longest pause between attempts is 16 times as long. */
+  /** The flag `registration_backoff_factor`. The longest pause between attempts is 16 times this value. */
   backoffMs: number;
   network: Network;
   clock: Clock;
@@ -31,7 +31,7 @@ export interface MasterLinkOptions {
   onLost: () => void;
 }
 
-/** The agent's connection to the leading master, which is renewed whenever it breaks. */
+/** The agent's connection to the leading master. It reconnects whenever it breaks. */
 export interface MasterLink {
   /**
    * Sends messages in order. Without a connection they are dropped, since the next registration includes the whole
@@ -46,7 +46,7 @@ const messageTimeoutMs = 15_000;
 interface Link {
   readonly options: MasterLinkOptions;
   readonly subscription: Subscription;
-  /** Messages since the last registration was created. */
+  /** The unsent messages. Creating a registration empties the list, since a registration includes the whole state. */
   outbox: AgentMessage[];
   sending: boolean;
 }
@@ -86,7 +86,7 @@ export function openMasterLink(options: MasterLinkOptions): MasterLink {
 
 function take(link: Link, message: MasterMessage, stream: MasterStream): void {
   const { options } = link;
-  // The queue may be waiting for a slow answer, but the answer to a ping can't wait.
+  // A pong bypasses the queue, which may be waiting for a slow response.
   if (message.type === 'PING') void post(link, stream, { type: 'PONG' }).catch(() => {});
   else if (message.type === 'SUBSCRIBED') {
     stream.accepted(message.ping_timeout_ms * message.max_missed_pings);

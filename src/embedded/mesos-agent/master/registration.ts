@@ -17,7 +17,7 @@ import { replaceLink } from '../sandbox/folders.ts';
 import { refuseChange } from './compatibility.ts';
 import { openMasterLink } from './link.ts';
 
-/** Registers with the leading master, now and after each change of it, and handles its messages. */
+/** Registers with the leading master, now and whenever another master leads, and handles the master's messages. */
 export function joinCluster(agent: Agent, masters: Masters): void {
   const { context, flags, journal, scope, life, updates } = agent;
   const { clock, log, network, random } = context;
@@ -67,7 +67,7 @@ function agentInfo(agent: Agent): AgentInfo {
   return { ...describe(agent.flags, agent.resources), port: advertisedPort(agent), ...(known ? { id: known.id } : {}) };
 }
 
-/** Settings whose change may prevent that an agent keeps its id. */
+/** Collects the settings whose change may keep an agent from reusing its id. */
 function describe({ hostname, attributes, domain }: AgentFlags, resources: readonly Resource[]): AgentInfo {
   return { hostname, resources: [...resources], attributes, ...(domain ? { domain } : {}) };
 }

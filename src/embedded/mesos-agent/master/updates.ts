@@ -3,9 +3,9 @@ import type { Cancel, Clock } from '../../../support/clock.ts';
 import type { AgentTask } from '../records.ts';
 
 /**
- * Reliable delivery of status updates: one in flight per task, repeated after 10 s and then at doubling intervals up to
- * 10 min, until it is acknowledged. The journal keeps pending updates; this only decides when to send. Source:
- * src/status_update_manager of Apache Mesos.
+ * The status update manager, which delivers updates reliably. Each task has one update in flight, which is repeated
+ * after 10 s and then at doubling intervals up to 10 min, until it is acknowledged. The journal stores the pending
+ * updates; the manager only decides when to send them. Source: src/status_update_manager of Apache Mesos.
  */
 export interface StatusUpdates {
   /** Call it when the task has a new pending status. */

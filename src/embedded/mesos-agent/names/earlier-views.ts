@@ -14,18 +14,21 @@ const inOtherUserNamespace = (pid: number) => namespaceOf(pid, 'user') !== names
 
 export interface RunningTask {
   sandbox: string;
-  /** Its wrapper. */
+  /** The task's first process, which is its wrapper script. */
   leader: ProcessIdentity;
 }
 
-/** Tasks that have outlived an agent are still in the view that it had opened. */
+/** Finds the tasks that have outlived the agent's previous run. They are still in that run's mount namespace. */
 export async function findRunningTasks(workDir: string): Promise<RunningTask[]> {
   return (await findTaskRecords(workDir)).flatMap(({ sandbox, record: { leader, end } }) =>
     !end && isAlive(leader) ? [{ sandbox, leader }] : [],
   );
 }
 
-/** Tasks can write their records, so these must not lead root into a namespace of another program or user. */
+/**
+ * Checks that the process really is this sandbox's task, in a private mount namespace. Tasks can write their own
+ * records, and a forged pid must not lead root into a namespace of another program or user.
+ */
 function isInView(pid: number, sandbox: string): boolean {
   const environment = valueOr(() => readFileSync(`/proc/${pid}/environ`, 'utf8'), '').split('\0');
   return (
@@ -36,8 +39,8 @@ function isInView(pid: number, sandbox: string): boolean {
 }
 
 /**
- * Repeats the mounts that are missing in the views of these tasks. For other users than root, that needs an nsenter
- * with `--keep-caps`.
+ * Repeats the mounts that are missing in the mount namespaces of these tasks. For users other than root, this needs an
+ * nsenter with `--keep-caps`.
  * @param path the PATH for programs
  * @throws Error if a mount fails
  */

@@ -1,11 +1,11 @@
 import { nameserversIn } from '../../../support/resolv-conf.ts';
 
-/** The system's resolver ignores further ones. Source: resolv.conf(5). */
+/** The system's resolver ignores any further nameservers. Source: resolv.conf(5). */
 const mostNameservers = 3;
 
 /**
- * The machine's resolv.conf with the cluster's nameservers first. The machine's own are only used if these don't
- * answer; at least one of them is kept.
+ * Returns the machine's resolv.conf with the cluster's nameservers first. The machine's own nameservers are only used
+ * if the cluster's don't respond, and at least one of them is kept.
  */
 export function resolvConf(machine: string, cluster: readonly string[]): string {
   const lines = machine.split('\n').map((line) => line.trim());
@@ -14,7 +14,7 @@ export function resolvConf(machine: string, cluster: readonly string[]): string 
   const others = lines.filter((line) => /^(search|domain|options|sortlist)\s/.test(line));
   return [
     ...nameservers.map((address) => `nameserver ${address}`),
-    // It would distribute queries over all of them.
+    // The option `rotate` would distribute queries over all nameservers.
     ...others.map((line) => line.replace(/\s+rotate\b/, '')),
     '',
   ].join('\n');

@@ -1,3 +1,4 @@
+/** Writes the versions of resolv.conf, hosts and nsswitch.conf that view.ts mounts for tasks. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TaskNames } from '../../../protocols/mesos/task-names.ts';
@@ -10,13 +11,15 @@ const machine = {
   resolvConf: '/etc/resolv.conf',
   hosts: '/etc/hosts',
   nsswitch: '/etc/nsswitch.conf',
-  /** Through its socket the resolver would ask a daemon outside, which doesn't know the cluster. */
+  /**
+   * This folder is hidden, since through nscd's socket the resolver would query a daemon that doesn't know the cluster.
+   */
   nscd: '/var/run/nscd',
 };
 
-/** What tasks may see in place of one of the machine's files. */
+/** A file that tasks may see instead of one of the machine's files in /etc. */
 export interface Replacement extends LaidFile {
-  /** Whether it is to be mounted now. */
+  /** Whether the file has to be mounted at the moment. */
   needed: boolean;
 }
 
@@ -60,7 +63,7 @@ export function writeReplacements(names: TaskNames, folder: string): Replacement
   ];
 }
 
-/** Mesos-DNS writes it, but perhaps later. */
+/** Mesos-DNS writes the shared hosts file. Until it does, the file is a copy of the machine's. */
 function sharedHosts(source: string): Replacement {
   if (!existsSync(source)) {
     mkdirSync(dirname(source), { recursive: true });
@@ -69,7 +72,7 @@ function sharedHosts(source: string): Replacement {
   return { source, target: machine.hosts, needed: existsSync(machine.hosts) };
 }
 
-/** Like the system's resolver, takes a file that is missing or forbidden for an empty one. */
+/** Reads a file. Like the system's resolver, it treats a missing or forbidden file as empty. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');

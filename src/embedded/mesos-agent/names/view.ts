@@ -9,15 +9,20 @@ import { findRunningTasks, type RunningTask, renewEarlierViews } from './earlier
 import { inputsOf, type Replacement, writeReplacements } from './replacements.ts';
 import { watchPaths } from './watch-paths.ts';
 
-/** Lets tasks resolve the cluster's names in every usual way. */
+/**
+ * Lets tasks that are local processes resolve the cluster's DNS names. They run in a "view": a private mount namespace
+ * in which /etc/resolv.conf and related files are replaced.
+ */
 export interface NamesView {
-  /** The prefix for a task's command; empty if the system doesn't allow private mounts. */
+  /**
+   * Returns the command prefix that runs a task in the view. It is empty if the system doesn't allow private mounts.
+   */
   enter(directory: string): Promise<string[]>;
   close(): void;
 }
 
 interface Options {
-  /** For the replacements: `meta/names` in the agent's work folder. */
+  /** The folder for the replacement files: `meta/names` in the agent's work folder. */
   folder: string;
   /** Where to find the system's programs. */
   path: string;
@@ -28,7 +33,7 @@ interface State extends Options {
   readonly names: TaskNames;
   /** The tasks that an earlier agent has started. */
   readonly inherited: Promise<RunningTask[]>;
-  /** Undefined as long as it can't be opened. */
+  /** Undefined as long as the view can't be opened. */
   view: FileView | undefined;
   /** Whether the replacements are outdated because they couldn't be written. */
   stale: boolean;
@@ -59,7 +64,7 @@ export function openNamesView(names: TaskNames, options: Options): NamesView {
   };
 }
 
-/** Never rejects. */
+/** Writes the replacement files, and mounts them in this view and in those of inherited tasks. Never rejects. */
 async function updateView(state: State, onChange: () => void): Promise<void> {
   const { names, folder, path, log } = state;
   if (state.closed || process.platform !== 'linux') return;
@@ -96,8 +101,9 @@ async function openView(state: State, mounts: readonly LaidFile[]): Promise<void
 }
 
 /**
- * A view has a fixed list of mounts, but which ones are needed changes. So each target is a symbolic link: to the
- * machine's file, or else to the source itself, which the view takes for mounted.
+ * A view has a fixed list of mounts, but the mounts that are needed change. So each target is a symbolic link. For a
+ * needed mount it points to the machine's file. Otherwise it points to the source itself, which the view treats as
+ * already mounted.
  */
 function mountOf({ source, target, needed }: Replacement, folder: string): LaidFile {
   const link = join(folder, `${basename(target)}.target`);

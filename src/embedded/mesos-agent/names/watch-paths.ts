@@ -2,7 +2,7 @@ import { type FSWatcher, lstatSync, readlinkSync, watch } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { valueOr } from '../../../support/errors.ts';
 
-/** Linux follows no more links in one path. Source: path_resolution(7). */
+/** Linux follows at most this many links in one path. Source: path_resolution(7). */
 const mostLinks = 40;
 
 /**

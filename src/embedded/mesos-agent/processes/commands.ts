@@ -1,3 +1,8 @@
+/**
+ * Runs the commands of tasks and executors as local processes, and kills all of their descendants when they end. Each
+ * command runs in a wrapper script (wrapper.ts) that records its end in the sandbox, so the agent's next run can adopt
+ * it. A task's processes are found by their session and by a tag: the sandbox's path in their environment.
+ */
 import { type FSWatcher, lstatSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { noteForeignTask } from '../../../protocols/mesos/foreign-tasks.ts';
@@ -37,7 +42,7 @@ export interface Commands {
 const adoptedPollMs = 1000;
 /**
  * A SIGTERM that comes while the wrapper forks is lost: the wrapper catches it, and the child isn't the command yet. So
- * a command that was younger than this gets the signal twice.
+ * a command that started less than this long ago gets the signal twice.
  */
 const youngMs = 500;
 const askAgainMs = 200;
@@ -66,19 +71,19 @@ interface Running {
   readonly launcher: Launcher;
   readonly directory: string;
   readonly pid: number;
-  /** undefined once it has ended: then another process may have the pid. */
+  /** Returns undefined once the command has ended, since another process may then have its pid. */
   readonly identity: () => ProcessIdentity | undefined;
   /** Monotonic milliseconds, if known. */
   readonly startedAt: number;
   /**
-   * Processes that got a signal. This also finds those that have left the session, the group and the tagged
-   * environment.
+   * The processes that were sent a signal. They are remembered so that they are still found after leaving the session,
+   * the process group and the tagged environment.
    */
   readonly asked: ProcessIdentity[];
   readonly onExit: (end: CommandEnd | undefined) => void;
   cancelKill: Cancel | undefined;
   cancelAgain: Cancel | undefined;
-  /** Whether it has ended or isn't watched any more. */
+  /** Whether the command has ended or is no longer watched. */
   over: boolean;
   released: boolean;
 }
@@ -125,7 +130,7 @@ function adopt(launcher: Launcher, directory: string, leader: ProcessIdentity): 
   const { running, command } = control({ launcher, directory, pid: leader.pid, identity, startedAt });
   let done = false;
   const look = async () => {
-    // In this order: a process that is gone by now can't write any more.
+    // The process is checked before its record is read: if it is gone by now, the record is final.
     const gone = !isAlive(leader);
     const how = (await readTaskRecord(directory))?.end;
     if (done || !(how || gone)) return;
@@ -151,11 +156,11 @@ function adopt(launcher: Launcher, directory: string, leader: ProcessIdentity): 
   };
 }
 
-/** Undefined if the file can't be watched: the poll notices the end a little later. */
+/** Returns undefined if the record can't be watched. Polling then notices the command's end a little later. */
 function watchRecord(directory: string, onChange: () => void): FSWatcher | undefined {
   try {
     const record = join(directory, taskRecordFile);
-    // The task may have replaced it by a link, and following that may hang.
+    // The task may have replaced the record by a link, and following that link may hang.
     const watcher = lstatSync(record).isFile() ? watch(record, onChange) : undefined;
     return watcher?.on('error', () => {});
   } catch {
@@ -176,7 +181,7 @@ function poll(launcher: Launcher, check: () => void): Cancel {
   };
 }
 
-/** What launched and adopted containers have in common. */
+/** Creates the state and the handle of a command, whether it was launched or adopted. */
 function control(known: Pick<Running, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt'>) {
   const exited = withResolvers<CommandEnd | undefined>();
   const running: Running = {

@@ -74,9 +74,10 @@ export function processTask(tools: TaskTools, spec: TaskSpec): TaskBody {
 const killedOutright: CommandEnd = { signal: 'SIGKILL', coreDumped: false };
 
 /**
- * The record of a command that an earlier agent started, by its sandbox: without an end if it is running; undefined if
- * nobody knows what became of it. If the last agent was killed while starting the process, the record may come a little
- * later: this waits as long as for an executor.
+ * Reads the record of a command that the agent's previous run started in this sandbox. The record has no `end` while
+ * the command runs. If that agent was killed while starting the process, the record may appear a little later, so this
+ * waits up to the executor reregistration timeout.
+ * @returns undefined if the command's outcome is unknown
  */
 export async function findCommand(
   { scans, clock, reregistrationTimeoutMs }: Pick<TaskTools, 'scans' | 'clock' | 'reregistrationTimeoutMs'>,

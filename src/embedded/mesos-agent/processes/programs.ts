@@ -1,3 +1,4 @@
+/** Runs helper programs such as cp, tar and chown on a task's files, with limits on their time and disk use. */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -12,9 +13,9 @@ import { type Environment, taskPath } from '../tasks/environment.ts';
 export interface Program {
   command: readonly [string, ...string[]];
   environment: Environment;
-  /** Ends it with everything it started. */
+  /** Aborting the signal kills the program with all of its children. */
   signal: AbortSignal;
-  /** Its standard input. */
+  /** The program's standard input. */
   input?: Readable;
   /** The file for its output. The path may lead anywhere, so only the program's own process opens it. */
   output?: string;
@@ -25,9 +26,9 @@ export interface Program {
 
 export interface ProgramLimits {
   clock: Clock;
-  /** How much it may write. Each line of output counts as one more file, which takes a block. */
+  /** How many bytes the program may write. Each line that it prints counts as one more file, which takes a block. */
   mostBytes: number;
-  /** It is ended when it has neither read nor written for this long. */
+  /** The program is killed when it has neither read nor written for this long. */
   stallMs: number;
 }
 
@@ -47,8 +48,8 @@ export interface ProgramSeries {
   /** @throws ProgramError, or the signal's reason */
   run(command: Program['command'], streams?: Pick<Program, 'input' | 'output' | 'onPrinted'>): Promise<void>;
   /**
-   * Runs a last program, whatever the result of the others was, once none of them can write any more. Doesn't wait for
-   * its end.
+   * Runs a cleanup program once the last program of the series has ended, whatever its result was. Doesn't wait for the
+   * cleanup.
    */
   tidy(command: Program['command']): void;
 }
@@ -85,8 +86,9 @@ const lookMs = 100;
 const mostWords = 1000;
 
 /**
- * Starts a program for files that may be pipes without a writer, on a hanging network drive, or endless. In this
- * process, each such file would block one of the few threads that all services of the node share for file access.
+ * Starts a system program to handle files that may be endless, on a hanging network drive, or pipes without a writer.
+ * If the agent accessed such a file itself, it would block one of the few threads that all services of the node share
+ * for file access.
  */
 export function startProgram(program: Program): RunningProgram {
   const { command, signal, input, output = '', onPrinted, limits } = program;

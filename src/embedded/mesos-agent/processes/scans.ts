@@ -4,13 +4,13 @@ import type { Clock } from '../../../support/clock.ts';
 import { type KnownTags, listProcesses, type TaggedProcess } from '../../../support/process-tree.ts';
 import { retry } from '../../../support/retry.ts';
 
-/** Lists the system's processes, once for all callers at about the same time. */
+/** Lists the system's processes. Callers that come at about the same time share one scan. */
 export interface ProcessScans {
   /** The processes at a moment after the call. @throws if they can't be listed for two seconds */
   scan(): Promise<TaggedProcess[]>;
 }
 
-/** Whether a process's tag is that of this sandbox or one below. */
+/** Returns a test for whether a process's tag, the sandbox in its environment, is this sandbox or one below it. */
 export function inSandbox(directory: string): (tag: string) => boolean {
   const below = directory + sep;
   return (tag) => tag === directory || tag.startsWith(below);

@@ -6,9 +6,11 @@ import { systemCode } from '../../../support/errors.ts';
 import { shellWord } from '../../../support/shell-word.ts';
 import type { Environment } from '../tasks/environment.ts';
 
-/** A further command in a task, with its input and output attached. */
+/** An additional command in a running task, with its input and output attached. */
 export interface Session {
-  /** Called with each piece of output, first with what came before the call. */
+  /**
+   * Adds a listener for each chunk of output. The first listener also gets the output that came before it was added.
+   */
   onOutput(listener: (stream: 'STDOUT' | 'STDERR', data: Buffer) => void): void;
   write(data: Buffer): void;
   /** Ends the input. */
@@ -17,7 +19,7 @@ export interface Session {
   resize(size: WindowSize): void;
   /** Resolves with its exit code, or 128 and the signal's number, when all output was passed on. */
   readonly exited: Promise<number>;
-  /** Ends it like closing a terminal. */
+  /** Ends the command, as closing a terminal would. */
   close(): void;
 }
 
@@ -40,7 +42,7 @@ export interface ProcessSessionSpec {
   environment: Environment;
   directory: string;
   user?: { uid: number; gid: number };
-  /** Undefined: it has no terminal. */
+  /** The size of the command's terminal, or undefined if it has none. */
   terminal: WindowSize | undefined;
 }
 
@@ -73,9 +75,9 @@ export async function startProcessSession(spec: ProcessSessionSpec): Promise<Ses
 }
 
 /**
- * For util-linux, or for macOS. There `script` refuses sockets and named pipes as its input, so `cat` gives it an
- * anonymous one. The signal to the group ends `cat`, which would wait for more input; the shells catch it, and don't
- * report that one.
+ * Returns the command that runs a shell line in a terminal, by the `script` of util-linux or macOS. On macOS, `script`
+ * rejects sockets and named pipes as its input, so `cat` gives it an anonymous pipe. The final SIGPIPE to the process
+ * group ends `cat`, which would wait for more input. The shells catch that signal, and don't report it.
  */
 export function scriptLine(line: string): [string, ...string[]] {
   if (process.platform === 'linux') return ['script', '-qefc', line, '/dev/null'];
@@ -120,7 +122,7 @@ function sessionOf(child: ChildProcess, { environment, terminal }: ProcessSessio
   };
 }
 
-/** Does nothing if it isn't a terminal. */
+/** Does nothing if the device isn't a terminal. */
 export function resizeTerminal(device: string, { rows, columns }: WindowSize, environment: Environment): void {
   if (!/^\/dev\/(pts\/\d+|ttys\d+)$/.test(device)) return;
   const flag = process.platform === 'linux' ? '-F' : '-f';

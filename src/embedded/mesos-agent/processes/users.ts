@@ -9,9 +9,10 @@ export interface UserIds {
 }
 
 /**
- * The ids to run a user's tasks with; undefined: the agent's own. An agent that isn't root can't use others (a real one
- * fails such tasks; on a laptop there is no other user, and `deploy` says whose they are).
- * @throws Error naming an unknown user, or the signal's reason: a directory service may not answer
+ * Resolves the ids to run a user's tasks with. Undefined means the agent's own ids. An agent that isn't root always
+ * uses its own: upstream fails such tasks, but a developer's machine has no other user, and `deploy` says whose the
+ * tasks are.
+ * @throws Error naming an unknown user, or the signal's reason, since a directory service may not respond
  */
 export type ResolveUser = (user: string, signal: AbortSignal) => Promise<UserIds | undefined>;
 
@@ -39,7 +40,7 @@ function ask(option: string, user: string): Promise<number> {
   return new Promise((resolve, reject) => {
     execFile('/usr/bin/id', [option, user], (error, stdout) => {
       const id = Number.parseInt(stdout, 10);
-      // As createSandboxDirectory in src/slave/paths.cpp of Apache Mesos has it.
+      // The message is that of createSandboxDirectory in src/slave/paths.cpp of Apache Mesos.
       if (error || Number.isNaN(id))
         reject(new Error(`Failed to chown directory to '${user}': No such user '${user}'`));
       else resolve(id);

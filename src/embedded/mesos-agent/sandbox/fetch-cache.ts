@@ -15,7 +15,7 @@ export interface FetchCache {
 
 export interface CachedFile {
   key: string;
-  /** Its path in the cache's folder; the number is unique. */
+  /** Returns the file's path in the cache's folder, for a number that is unique in the cache. */
   path: (number: number) => string;
   /** Downloads the file; leaves nothing behind on failure. */
   bring: (file: string, signal: AbortSignal) => Promise<void>;

@@ -15,10 +15,10 @@ export interface FetchStep {
 export class FetchError extends Error {}
 
 /**
- * Plans the fetching of a URI like the real fetcher: the file's name is what follows the last slash (query included)
- * unless `output_file` is set; executables aren't extracted; the name decides whether to extract. Source:
- * src/slave/containerizer/fetcher.cpp and src/launcher/fetcher.cpp of Apache Mesos.
- * @param frameworksHome the base of relative paths; empty: they are refused
+ * Plans the fetching of a URI like the upstream fetcher. The file's name is what follows the last slash, including any
+ * query, unless `output_file` is set. The name decides whether to extract the file, and executables are never
+ * extracted. Source: src/slave/containerizer/fetcher.cpp and src/launcher/fetcher.cpp of Apache Mesos.
+ * @param frameworksHome the base of relative paths; if it is empty, they are rejected
  * @throws FetchError
  */
 export function planFetch(uri: CommandUri, frameworksHome = ''): FetchStep {

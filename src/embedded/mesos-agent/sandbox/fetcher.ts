@@ -1,3 +1,4 @@
+/** The Mesos fetcher: downloads or copies a task's URIs into its sandbox, and extracts archives. */
 import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { sandboxVariable } from '../../../protocols/mesos/task-record.ts';
@@ -51,10 +52,10 @@ export const fetcherCacheBytes = 2 * 1024 ** 3;
 /** The upstream fetcher uses libcurl, and this is its default for CURLOPT_MAXREDIRS. */
 const maxRedirects = 30;
 
-/** Matches everything except the task's output. */
+/** These arguments of `find` match everything in a sandbox except the task's output. */
 const besideOutput = '-mindepth 1 -maxdepth 1 ! ( -type f ( -name stdout -o -name stderr ) )'.split(' ');
 
-/** Only system programs access the files of a URI (see programs.ts); this process only does the downloads. */
+/** This process only downloads. System programs access the files (see `../processes/programs.ts`). */
 export function createFetcher(options: FetcherOptions): Fetcher {
   const { clock, mostBytes, stallTimeoutMs: stallMs } = options;
   const limits: ProgramLimits = { clock, mostBytes, stallMs };
@@ -62,7 +63,8 @@ export function createFetcher(options: FetcherOptions): Fetcher {
   const counts = { succeeded: 0, failed: 0 };
 
   const programsFor = (sandbox: string, signal: AbortSignal): ProgramSeries => {
-    // A subfolder of the sandbox: remaining processes are ended with the task's, but aren't taken for its command.
+    // The programs are tagged with a subfolder of the sandbox. So they are killed with the task's processes, but aren't
+    // mistaken for its command.
     const environment = { PATH: options.path, [sandboxVariable]: join(sandbox, 'fetch') };
     return programSeries({ environment, signal, limits });
   };
@@ -147,7 +149,8 @@ export function createFetcher(options: FetcherOptions): Fetcher {
         counts.succeeded++;
       } catch (error) {
         if (!job.signal.aborted) counts.failed++;
-        // Unlike upstream: a task that keeps restarting would fill the disk before its sandboxes are collected.
+        // Unlike upstream, the fetched files are removed: a task that keeps restarting would fill the disk before its
+        // sandboxes are collected.
         programs.tidy(['find', job.sandbox, ...besideOutput, '-exec', 'rm', '-rf', '--', '{}', '+']);
         throw error;
       }

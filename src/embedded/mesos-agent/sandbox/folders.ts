@@ -6,7 +6,7 @@ import { systemCode } from '../../../support/errors.ts';
 import { makeFolder as makeWithParents } from '../../../support/files.ts';
 
 /**
- * The path of a sandbox, as in the real agent:
+ * The parts of a sandbox's path. As in the upstream agent, the path is
  * `slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>` in the work folder. Source:
  * src/slave/paths.hpp of Apache Mesos.
  */
@@ -31,7 +31,7 @@ export function nestedDirectory(executorDirectory: string, containerId: string):
 }
 
 /**
- * Why an id can't be the name of a folder, or undefined if it can. The master refuses such ids already. Source:
+ * Returns why an id can't be the name of a folder, or undefined if it can. The master rejects such ids already. Source:
  * src/common/validation.cpp of Apache Mesos.
  */
 export function refuseId(id: unknown): string | undefined {
@@ -92,7 +92,7 @@ export async function noteInSandbox(sandbox: string, line: string): Promise<void
     const file = await openOutput(sandbox, 'stderr');
     await file.write(`${line}\n`).finally(() => file.close());
   } catch {
-    // The status has the reason, too.
+    // The task's status has the reason too.
   }
 }
 

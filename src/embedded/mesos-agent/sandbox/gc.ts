@@ -19,11 +19,14 @@ import { bytesOf, type EndedSandbox, graceMs, surplusOf } from './retention.ts';
 export interface SandboxGc {
   /** Adds the sandbox of an executor that has just ended. @param endedAt milliseconds since 1970 */
   add(directory: string, endedAt: number): void;
-  /** Adds those that the journal has. The others of earlier agents are found on the disk a little later. */
+  /**
+   * Adds the ended sandboxes that the journal knows. Other sandboxes of earlier runs are found on the disk a little
+   * later.
+   */
   recover(known: readonly EndedSandbox[]): void;
-  /** What `prune` would remove now. */
+  /** Returns what `prune` would remove now. */
   survey(): Promise<EndedSandboxes>;
-  /** Removes all that had ended by then; by default now. */
+  /** Removes all sandboxes whose executors had ended by `until`, which defaults to now. */
   prune(until?: number): Promise<EndedSandboxes>;
   readonly counts: { pending: number; succeeded: number; failed: number };
   /** The maximum age of a sandbox at the current disk usage, in milliseconds. */
@@ -45,11 +48,11 @@ export interface SandboxGcOptions {
 }
 
 interface Collector extends SandboxGcOptions {
-  /** By directory. */
+  /** The ended sandboxes by their directories. */
   readonly ended: Map<string, EndedSandbox>;
   readonly counts: { succeeded: number; failed: number };
   readonly closing: AbortController;
-  /** One pass at a time. */
+  /** The limiter lets one pass run at a time. */
   readonly inTurn: Limiter;
   maxAgeMs: number;
   /** Whether the disk may have sandboxes that `ended` lacks. */
@@ -80,7 +83,8 @@ export function createSandboxGc(options: SandboxGcOptions): SandboxGc {
     },
     add(directory, endedAt) {
       gc.ended.set(directory, { directory, endedAt });
-      // For the next agent: the journal only has the newest.
+      // The folder's modification time stores the end for the agent's next run, since the journal only keeps the newest
+      // executors.
       lutimes(directory, endedAt / 1000, endedAt / 1000).catch(() => {});
       collectAt(gc, endedAt + Math.min(graceMs, gc.maxAgeMs));
     },
@@ -103,7 +107,10 @@ export function maxAge(delayMs: number, headroom: number, usage: number): number
   return delayMs * Math.max(0, 1 - headroom - usage);
 }
 
-/** A full disk leaves no sandbox, so its recovery has to be noticed without any. */
+/**
+ * Adjusts the maximum age to the disk usage. A full disk removes all sandboxes, so the disk is checked even without any
+ * while the age is reduced.
+ */
 async function watchDisk(gc: Collector): Promise<void> {
   const isNeeded = gc.ended.size > 0 || gc.maxAgeMs < gc.delayMs;
   const disk = isNeeded && (await statfs(gc.workDir).catch(() => undefined));
@@ -112,7 +119,7 @@ async function watchDisk(gc: Collector): Promise<void> {
   await collect(gc);
 }
 
-/** Schedules a pass a second after that time, unless an earlier one is due. */
+/** Schedules a pass for one second after `at`, unless an earlier pass is scheduled. */
 function collectAt(gc: Collector, at: number): void {
   if (gc.closing.signal.aborted || (gc.next && gc.next.at <= at)) return;
   gc.next?.cancel();
@@ -131,7 +138,7 @@ function collect(gc: Collector): Promise<void> {
   };
   const pass = async () => {
     if (gc.needsScan) await scan(gc);
-    // What goes by age or count need not be measured.
+    // Sandboxes that are removed for their age or number need not be measured.
     await remove(gc, surplus());
     const unmeasured = [...gc.ended.values()].filter(({ bytes }) => bytes === undefined);
     await measureAll(gc, unmeasured);
@@ -178,7 +185,7 @@ async function measureAll(gc: Collector, sandboxes: readonly EndedSandbox[]): Pr
   }
 }
 
-/** One that can't be removed is tried again by `prune`, and by the next agent. */
+/** Removes sandboxes. One that can't be removed is only tried again by `prune`, or by the agent's next run. */
 async function remove(gc: Collector, sandboxes: readonly EndedSandbox[]) {
   const result: { removed: EndedSandbox[]; failure?: string } = { removed: [] };
   for (const all of batchesOf(sandboxes, gc.closing.signal)) {

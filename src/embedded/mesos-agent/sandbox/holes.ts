@@ -26,8 +26,8 @@ export function punchHole(fd: number, bytes: number): Promise<boolean> {
 }
 
 /**
- * Node.js has no call for it. The program gets the open file as its standard input, since a task may replace the path.
- * Sources: fallocate(1) of util-linux; F_PUNCHHOLE (99) and `fpunchhole_t` in sys/fcntl.h of macOS.
+ * Node.js can't punch holes, so a system program does. It gets the open file as its standard input, since a task may
+ * replace the path. Sources: fallocate(1) of util-linux; F_PUNCHHOLE (99) and `fpunchhole_t` in sys/fcntl.h of macOS.
  */
 function commandFor(length: string): [string, ...string[]] {
   if (process.platform !== 'darwin') return ['fallocate', '--punch-hole', '--length', length, '/proc/self/fd/0'];

@@ -22,7 +22,7 @@ export function writeNote(sandbox: string, name: string, value: string): boolean
     return true;
   } catch (error) {
     const removed = valueOr(() => unlinkSync(temporary) === undefined, false);
-    // It was left by an agent that was killed.
+    // An existing temporary link was left by an agent that was killed, so try again without it.
     return removed && systemCode(error) === 'EEXIST' && writeNote(sandbox, name, value);
   }
 }

@@ -7,7 +7,10 @@ import { outputNames, trimOutput } from './trim.ts';
 
 /** Keeps the `stdout` and `stderr` of running tasks within their budget. Tasks that write nothing cost no CPU time. */
 export interface OutputBudget {
-  /** The sandbox need not exist yet. @param bytes replaces the usual budget */
+  /**
+   * Starts watching a sandbox, which need not exist yet.
+   * @param bytes overrides the default budget
+   */
   watch(sandbox: string, bytes?: number): void;
   /** Call it when the task has ended: checks its files a last time. */
   finish(sandbox: string): void;
@@ -15,7 +18,7 @@ export interface OutputBudget {
 }
 
 interface Options {
-  /** For each file. */
+  /** The budget for each file. */
   bytes: number;
   clock: Clock;
   log: Logger;
@@ -26,13 +29,13 @@ interface Output {
   readonly path: string;
   /** The offset of the first byte that is left, as far as it is known. */
   start: number;
-  /** At the last check. */
+  /** The file's size at the last check. */
   size: number;
   watcher: FSWatcher | undefined;
   cancelCheck: Cancel | undefined;
-  /** Monotonic milliseconds. */
+  /** When the file last changed, in monotonic milliseconds. */
   changedAt: number;
-  /** `ended`: a last check is due; `closed`: none is. */
+  /** When the task has `ended`, one last check is due. After the agent has `closed` the budget, none is. */
   state: 'running' | 'ended' | 'closed';
   trimming: boolean;
   hasFailed: boolean;
@@ -40,7 +43,7 @@ interface Output {
 
 /** A file that changes more often than this is polled at this interval, instead of causing an event for each write. */
 const busyMs = 100;
-/** For files that don't exist yet, or can't be watched or trimmed. */
+/** Files that don't exist yet, or can't be watched or trimmed, are checked again after this time. */
 const retryMs = 1000;
 
 export function createOutputBudget(options: Options): OutputBudget {
@@ -95,7 +98,7 @@ function checkAfter(output: Output, ms: number): void {
   if (output.state === 'running') output.cancelCheck = output.options.clock.after(ms, () => check(output));
 }
 
-/** Undefined unless it is a regular file. */
+/** Returns undefined unless the path is a regular file. */
 function sizeOf({ path }: Output): number | undefined {
   const stats = valueOr(() => lstatSync(path, { throwIfNoEntry: false }), undefined);
   return stats?.isFile() ? stats.size : undefined;

@@ -1,7 +1,7 @@
 import { lstat, readlink, realpath } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 
-/** The system's own limit. */
+/** The system also follows at most this many links in one path. */
 const mostLinks = 40;
 
 /**
@@ -37,7 +37,7 @@ export async function resolveInside(folder: string, path: string): Promise<strin
   return at;
 }
 
-/** In reverse order. */
+/** Splits a path into its segments, in reverse order for use as a stack. */
 function stepsOf(path: string): string[] {
   return path
     .split('/')

@@ -13,15 +13,15 @@ export interface Retention {
   maxBytes: number;
 }
 
-/** No budget removes a sandbox earlier after its end: `job run` and `deploy` still read the last output. */
+/** Budgets spare a sandbox for this long after its end, since `job run` and `deploy` still read its last output. */
 export const graceMs = 10_000;
 
 /** A budget that is exceeded is freed down to this share, so that not every ended task causes a removal. */
 const lowWatermark = 0.9;
 
 /**
- * The sandboxes to remove, oldest first. The newest one only goes by its age, however large it is: it may explain why
- * an app fails.
+ * Selects the sandboxes to remove, oldest first. The newest one is only removed for its age, however large it is, since
+ * it may explain why an app fails.
  */
 export function surplusOf(sandboxes: Iterable<EndedSandbox>, limits: Retention, now: number): EndedSandbox[] {
   const all = [...sandboxes].sort((a, b) => a.endedAt - b.endedAt);

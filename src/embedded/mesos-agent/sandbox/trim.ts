@@ -13,7 +13,7 @@ export const outputNames = ['stdout', 'stderr'] as const;
 
 /** How far to search for the beginning of a line. */
 const searchBytes = 64 << 10;
-/** `rewrite` blocks the process, and has all that it keeps in memory. */
+/** A rewrite keeps at most this much output, since it blocks the process and holds that output in memory. */
 const mostRewrittenBytes = 32 << 20;
 
 let rewrites = 0;
@@ -27,7 +27,7 @@ export function rewriteCount(): number {
 export function startOf(path: string, size: number): number {
   if (!outputNames.some((name) => name === basename(path))) return 0;
   const start = notedStart(path);
-  // Otherwise the task has truncated the file, as `>/dev/stdout` does on Linux.
+  // A start beyond the file's end means that the task has truncated the file, as `>/dev/stdout` does on Linux.
   return start <= size ? start : 0;
 }
 
@@ -86,8 +86,8 @@ function firstBoundary(data: Buffer): number {
 }
 
 /**
- * Where no hole can be punched: empties the file, and writes its end back at the same offset. What a task writes
- * between the last read and the truncation is lost, so all steps are synchronous.
+ * Trims a file on a system that can't punch holes: empties the file, and writes its end back at the same offset. What a
+ * task writes between the last read and the truncation is lost, so all steps are synchronous.
  * @returns the offset of the first byte that is left
  */
 function rewrite(fd: number, start: number, most: number): number {

@@ -17,7 +17,7 @@ export interface Unpacking {
   finish(): Promise<void>;
 }
 
-/** More names of links than any legitimate archive has; they are kept in memory. */
+/** The list of links is kept in memory. This limit is above what any legitimate archive needs. */
 const mostListedBytes = 16 << 20;
 
 /** @param several whether the task has more than one URI */
@@ -47,7 +47,7 @@ export async function guardUnpacking(sandbox: string, several: boolean, programs
       await rm(join(sandbox, taskRecordFile), { recursive: true, force: true });
     },
     async finish() {
-      // The deepest first: none may be put back through another.
+      // The deepest links are restored first, so that none is created through another link.
       for (const path of [...away.keys()].sort().reverse()) await symlink(away.get(path)!, path).catch(() => {});
     },
   };

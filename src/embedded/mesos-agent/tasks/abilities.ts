@@ -13,7 +13,7 @@ export interface Abilities {
 
 type Contained = Pick<TaskInfo, 'container'>;
 
-/** Why a task can't run here, with the remedy; undefined if it can. */
+/** Returns why this agent can't run a task, with the remedy, or undefined if it can. */
 export function refuseContainer(task: Contained, can: Abilities): string | undefined {
   const enabled = isDockers(task) ? can.docker : can.mesos;
   const image = imageOf(task.container);

@@ -1,4 +1,6 @@
-/** Says why a health check has failed. Like an upstream executor, the agent tells only the task's `stderr`. */
+/**
+ * Explains why a health check has failed. Like an upstream executor, the agent only writes this to the task's `stderr`.
+ */
 import { checkFailureNote } from '../../../protocols/mesos/files.ts';
 import { informativeLine } from '../../../support/informative-line.ts';
 import { noteInSandbox } from '../sandbox/folders.ts';
@@ -6,7 +8,7 @@ import type { ProbeResult } from './probe.ts';
 
 const longestLine = 200;
 
-/** Continues the words "the health check"; undefined for a healthy result. */
+/** Returns the rest of a sentence that begins with "the health check", or undefined for a healthy result. */
 export function describeFailure(result: ProbeResult): string | undefined {
   switch (result.kind) {
     case 'command': {

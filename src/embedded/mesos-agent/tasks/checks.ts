@@ -1,3 +1,4 @@
+/** Schedules a task's health check and its generic check. probe.ts runs single probes, and health.ts evaluates them. */
 import type { CheckInfo, HealthCheck } from '../../../protocols/mesos/types.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
@@ -7,7 +8,7 @@ import type { Environment } from './environment.ts';
 import { defaultDelayMs, type Health, healthSettings, judge } from './health.ts';
 import { offNetwork, type ProbeResult, type Prober, type ProbeTarget } from './probe.ts';
 
-/** The result of a probe that ends this long after its time limit is ignored. */
+/** A probe that fails more than this long after its timeout isn't counted. */
 const lateProbeMs = 500;
 
 /** A check that runs until it is stopped. */
@@ -21,9 +22,9 @@ export interface CheckContext {
   /** The environment of COMMAND checks. */
   environment: Environment;
   directory: string;
-  /** A process of the task, whose file system they use. */
+  /** A process of the task, whose mount namespace COMMAND checks use. */
   pid?: number;
-  /** Whether health checks with the default delay probe during it. Only a success counts then. */
+  /** Whether a health check with the default delay also probes during that delay. Only a success counts then. */
   probesEarly?: boolean | undefined;
 }
 
@@ -55,10 +56,11 @@ export function startHealthCheck(
     } catch (error) {
       if (systemCode(error) === offNetwork) return undefined;
       failure = `failed: ${messageOf(error)}`;
-      // Otherwise the command hasn't run, mostly because its container has just ended.
+      // Except after a timeout, the command hasn't run at all, mostly because its container has just ended.
       if (systemCode(error) !== 'ETIMEDOUT') return false;
     }
-    // Anybody can repeat a request, but only the agent sees why a command fails during the grace period.
+    // A failed command is noted even during the grace period: users can repeat an HTTP request themselves, but only the
+    // agent sees a command's output.
     if (target.kind === 'command' && !signal.aborted) noteFailure(failure);
     return failure === undefined;
   };
@@ -79,7 +81,7 @@ export function startHealthCheck(
     const began = clock.monotonic();
     const success = await probe(signal);
     if (signal.aborted || success === undefined) return;
-    // This process was blocked or the laptop suspended, so the task isn't to blame.
+    // This process was blocked or the host machine was suspended, so the task isn't to blame.
     if (!success && clock.monotonic() - began > settings.timeoutMs + lateProbeMs) return;
     count(success);
   });
@@ -108,8 +110,13 @@ function untilFirstSuccess(
   return running;
 }
 
+function inferHealthCheckType(check: HealthCheck): 'HTTP' | 'TCP' | 'COMMAND' {
+  if (check.http) return 'HTTP';
+  return check.tcp ? 'TCP' : 'COMMAND';
+}
+
 function healthTarget(check: HealthCheck, context: CheckContext): ProbeTarget | undefined {
-  const type = check.type ?? (check.http ? 'HTTP' : check.tcp ? 'TCP' : 'COMMAND');
+  const type = check.type ?? inferHealthCheckType(check);
   if (type === 'HTTP' && check.http)
     return {
       kind: 'http',

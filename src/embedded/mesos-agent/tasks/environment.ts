@@ -12,9 +12,9 @@ export interface AgentEnvironment {
   ip: string;
   port: number;
   agentId: string;
-  /** `5secs`. */
+  /** A duration in Mesos' format, such as `5secs`. */
   shutdownGrace: string;
-  /** `15mins`. */
+  /** A duration in Mesos' format, such as `15mins`. */
   recoveryTimeout: string;
   httpCommandExecutor: boolean;
   path: string;
@@ -31,7 +31,7 @@ export interface ExecutorIdentity {
   checkpoint: boolean;
 }
 
-/** The PATH that the real agent gives its executors. */
+/** The PATH that the upstream agent gives its executors. */
 const standardPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /**
@@ -50,9 +50,10 @@ export function pidOf({ ip, port }: Pick<AgentEnvironment, 'ip' | 'port'>): stri
 }
 
 /**
- * The environment of an executor: what the real agent sets, and of the host process only PATH and the location of
- * libmesos. HOME, LANG and TZ are left out on purpose: an app that relies on the developer's own would fail on a real
- * cluster. Source: executorEnvironment in src/slave/slave.cpp of Apache Mesos, and a recorded environment.
+ * Builds an executor's environment: the upstream agent's variables, and from the node host's process only PATH and the
+ * location of libmesos. HOME, LANG and TZ are left out on purpose, since an app that relies on the developer's own
+ * values would fail in production. Source: executorEnvironment in src/slave/slave.cpp of Apache Mesos, and a recorded
+ * environment.
  */
 export function executorEnvironment(agent: AgentEnvironment, executor: ExecutorIdentity): Environment {
   return {

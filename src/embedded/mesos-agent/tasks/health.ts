@@ -2,7 +2,7 @@ import type { HealthCheck } from '../../../protocols/mesos/types.ts';
 
 /** The state of a health check between two probes. Times are milliseconds of the monotonic clock. */
 export interface Health {
-  /** Until then, and until the first success, failures don't count. */
+  /** Failures before this time don't count, unless the check has already succeeded once. */
   graceUntil: number;
   /** Whether there was no success yet. */
   initializing: boolean;

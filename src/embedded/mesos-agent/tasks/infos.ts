@@ -1,3 +1,4 @@
+/** Builds and reads the Mesos messages that describe a task's executor and container. */
 import { allocationRole } from '../../../protocols/mesos/resources.ts';
 import type {
   ContainerInfo,
@@ -8,7 +9,9 @@ import type {
   TaskInfo,
 } from '../../../protocols/mesos/types.ts';
 
-/** What the real agent reserves for the executor of each command task, in addition to the task's own resources. */
+/**
+ * The resources that the upstream agent reserves for the executor of each command task, in addition to the task's own.
+ */
 function overhead(role: string | undefined): Resource[] {
   const allocated = role === undefined ? {} : { allocation_info: { role } };
   return [

@@ -1,7 +1,7 @@
 /**
- * The life of a task from its launch to its last status. These rules are the same for all tasks: in which order their
- * states are reported, when they are checked, how they are killed, and what their last status says. Only how they run
- * differs: as processes of the agent or as containers of a Docker engine (`TaskBody`).
+ * The lifecycle of a task, from its launch to its last status update. These rules are the same for all tasks: in which
+ * order their states are reported, when they are checked, how they are killed, and what their last status says. Only
+ * the way they run differs, and is behind `TaskBody`: as processes of the agent, or as Docker containers.
  */
 import { rm } from 'node:fs/promises';
 import type { CommandEnd } from '../../../protocols/mesos/task-record.ts';
@@ -21,53 +21,56 @@ import { isDockers } from './infos.ts';
 import { createTaskChecks, type TaskChecks } from './task-checks.ts';
 import type { TaskSpec } from './task-spec.ts';
 
-/** What runs a task. */
+/** Runs one task, either as a process (processes/process-task.ts) or as a Docker container (docker/task.ts). */
 export interface TaskBody {
   /**
-   * Prepares and starts it.
-   * @param killed aborted when it is killed before it has started
-   * @param onStarting called when its executor has started, if that comes before the task
+   * Prepares and starts the task.
+   * @param killed is aborted if the task is killed before it has started
+   * @param onStarting is called when the task's executor has started, if that comes before the task
    * @throws Error with a message for the task's status
    */
   start(killed: AbortSignal, onStarting: () => void): Promise<Started>;
-  /** Takes over what an earlier agent started; undefined if nothing of it is left. */
+  /** Takes over the task from the agent's previous run. Resolves with undefined if no trace of the task is left. */
   resume(absence: Absence): Promise<Started | undefined>;
-  /** Resolves when nothing of it runs any more. */
+  /** Resolves when all processes of the task have ended. */
   readonly ended: Promise<TaskEnd>;
-  /** Asks it to end, and ends it after this time. Called again only to shorten the time. */
+  /** Asks the task to end, and kills it after the grace period. A second call only shortens that period. */
   kill(graceMs: number): void;
-  /** Stops following it, without ending it. @param isOver whether it has ended, and nothing of it is needed any more */
+  /**
+   * Stops watching the task, without ending it.
+   * @param isOver whether the task has ended, so that its resources can be freed
+   */
   release(isOver: boolean): void;
 }
 
 /** A failure that the task's executor reports, not the agent. */
 export class ExecutorError extends Error {}
 
-/** A task that runs. */
+/** What is known about a task once it has started or was recovered. */
 export interface Started {
-  /** What its checks need; undefined if it has ended while there was no agent. */
+  /** What the task's checks need; undefined if the task ended while the agent was down. */
   checks?: Omit<CheckContext, 'clock'>;
-  /** Its networks, if it has its own. */
+  /** The task's networks, if it has its own. */
   networkInfos?: NetworkInfo[];
-  /** A part of its first status as a running task. */
+  /** The `data` of the task's first TASK_RUNNING status. */
   data?: string;
-  /** By default as long as the agent has known it. */
+  /** How long a recovered task has been running. The default is the time since its first status. */
   runningForMs?: number;
-  /** Why it was ended, if that happened while there was no agent. */
+  /** Why the task was ended, if that happened while the agent was down. */
   endedBy?: KillCause | undefined;
 }
 
 export interface TaskEnd {
-  /** undefined if nobody knows. */
+  /** The exit status or signal; undefined if it is unknown. */
   how?: CommandEnd | undefined;
-  /** What to report instead. */
+  /** A failure message that is reported instead of the exit status. */
   failure?: string;
   outOfMemory?: boolean;
-  /** Resolves when all of its output is there; the last status waits for that. */
+  /** Resolves when all of the task's output is in the sandbox. The last status waits for this. */
   settled?: Promise<void>;
 }
 
-/** What happened while there was no agent. */
+/** What happened while the agent was down. */
 export interface Absence {
   /** Whether the machine was restarted. */
   rebooted: boolean;
@@ -90,7 +93,7 @@ export interface TaskRun {
   kill(policy?: KillPolicy, cause?: KillCause): void;
   /** Stops following the task, without ending it or reporting anything. */
   release(): void;
-  /** Resolves when it has started or was taken over, or when it turned out that it has ended. */
+  /** Resolves when the task has started or was recovered, or has turned out to have ended. */
   readonly begun: Promise<void>;
 }
 
@@ -102,15 +105,15 @@ export interface LifeOptions {
   /** See `CheckContext`. */
   probesEarly?: boolean;
   sendUpdate: (update: TaskUpdate) => void;
-  /** Stores that the task is killed, for the next agent. */
+  /** Checkpoints that the task is being killed, for the agent's next run. */
   noteKill: (kill: Kill) => void;
-  /** Called when nothing of it runs any more and its last status was reported. */
+  /** Called when all processes of the task have ended and its last status was reported. */
   onOver: () => void;
-  /** For a task that an earlier agent started. */
+  /** This is only set for a task that the agent's previous run started. */
   resumed?:
     | {
         absence: Absence;
-        /** The status to report if nothing of it is left. */
+        /** The status to report if no trace of the task is left. */
         gone: TaskUpdate;
       }
     | undefined;
@@ -122,9 +125,9 @@ interface TaskLife extends LifeOptions {
   readonly early: AbortController;
   started: Started | undefined;
   killed: Kill | undefined;
-  /** When its time to end is over, in monotonic milliseconds. */
+  /** When the grace period of the kill ends, in monotonic milliseconds. */
   killAt: number;
-  /** Whether it has ended or isn't followed any more. */
+  /** Whether the task has ended or is no longer watched. */
   over: boolean;
 }
 
@@ -159,13 +162,13 @@ async function begin(life: TaskLife): Promise<void> {
     if (!life.over) failStart(life, error);
     return;
   }
-  // It has started while the agent was ending; the next one takes it over.
+  // The task started while the agent was stopping. The agent's next run takes it over.
   if (life.over) return body.release(false);
   if (!started) return failStart(life);
   life.started = started;
   const { checks, data, endedBy } = started;
   const end = awaitEnd(life, () => killedBefore ?? endedBy ?? life.killed?.cause);
-  // The next steps of a recovery count on the last status.
+  // The task has already ended. Wait for its last status, on which the next steps of the recovery depend.
   if (!checks) return end;
   const known = task.statuses.findLast(({ state }) => state === 'TASK_RUNNING');
   reportOnce(life, 'TASK_STARTING');
@@ -216,8 +219,8 @@ function reportOnce(life: TaskLife, state: TaskState, rest?: Partial<TaskUpdate>
 }
 
 /**
- * Kills a task. A task that is killed again can only get less time, and keeps the time that it has if there is no
- * policy. Upstream would apply the default then, but frameworks repeat kills, and the agent kills the rest of a pod.
+ * Kills a task. A repeated kill can only shorten the grace period, and changes nothing if it has no policy. Upstream
+ * would apply the default period then, but frameworks repeat kills, and the agent itself kills the rest of a pod.
  */
 function kill(life: TaskLife, policy?: KillPolicy, cause: KillCause = 'asked'): void {
   const { spec, killed: before } = life;
@@ -269,7 +272,7 @@ function failStart(life: TaskLife, error?: unknown): void {
       source: 'SOURCE_AGENT',
     });
   else if (error instanceof ExecutorError) report(life, 'TASK_FAILED', { message: error.message });
-  // As recorded, it has no container status.
+  // In upstream's recorded updates, this failure has no container status.
   else if (spec.inDocker) sendUpdate({ state: 'TASK_FAILED', ...launchFailed });
   else report(life, 'TASK_FAILED', launchFailed);
   finish(life);
@@ -321,8 +324,8 @@ export function endingOf(end: TaskEnd, killed: KillCause | undefined, what = 'Co
 }
 
 /**
- * Why a task has ended while its agent was down. Only stopping a node sends SIGTERM to such tasks, or makes Docker kill
- * their containers; a command that ran out of memory got SIGKILL.
+ * Infers why a task ended while its agent was down. Only stopping a node sends SIGTERM to such tasks, or makes Docker
+ * kill their containers. A command that ran out of memory got SIGKILL instead.
  */
 export function causeWhileAway(end: CommandEnd): KillCause | undefined {
   const withNode = 'signal' in end ? end.signal === 'SIGTERM' : end.status === 143 || end.status === 137;

@@ -15,10 +15,10 @@ export interface TaskTools {
   prober: Prober;
   fetcher: Fetcher;
   resolveSecret: ResolveSecret;
-  /** The values that tasks were given, which they keep when a secret is changed or removed. */
+  /** The secret values that tasks were given. A task keeps its value when the secret is changed or removed. */
   resolvedSecrets: ReadonlySet<string>;
   workDir: string;
-  /** How long to wait for what an earlier agent started. */
+  /** How long to wait for a task or executor of the agent's previous run. */
   reregistrationTimeoutMs: number;
   /** The uid and gid for a user's tasks; undefined: the agent's own. @throws for an unknown user */
   userIds(user: string, signal: AbortSignal): Promise<{ uid: number; gid: number } | undefined>;

@@ -34,8 +34,9 @@ export type ProbeResult =
 
 export interface Prober {
   /**
-   * Probes once. While the agent itself can't open files, it waits: that says nothing about the task.
-   * @throws if there was no result: no answer in time, no connection for HTTP, or the signal aborted
+   * Probes once. While the agent itself is out of file descriptors, the probe waits, since that says nothing about the
+   * task.
+   * @throws if there was no result: after a timeout, without a connection for HTTP, or when the signal aborts
    */
   probe(target: ProbeTarget, timeoutMs: number, signal: AbortSignal): Promise<ProbeResult>;
 }
@@ -70,14 +71,14 @@ export function createProber({ hosts, network, clock, run }: ProberOptions): Pro
     onHosts(async (host) => {
       const path = target.path.startsWith('/') ? target.path : `/${target.path}`;
       const response = await httpStream(`${target.scheme}://${host}:${target.port}${path}`, {
-        // A kept connection could still answer when the server doesn't listen any more.
+        // A kept-alive connection could still get a response when the server no longer listens.
         headers: { Connection: 'close', 'User-Agent': 'devcluster', Accept: '*/*' },
         agent: network.httpAgent,
         maxRedirects: 20,
         verifyTls: false,
         signal,
       });
-      // The real check's curl also reads the whole body, and gives up after too many redirects.
+      // Upstream's check uses curl, which also reads the whole body, and gives up after too many redirects.
       for await (const _ of response);
       if (redirection(response) !== undefined) throw new Error('too many redirects');
       return { kind: 'http', statusCode: response.statusCode ?? 0 };

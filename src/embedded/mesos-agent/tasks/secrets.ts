@@ -4,8 +4,8 @@ import { readRegular } from '../../../support/files.ts';
 import type { ResolveSecret } from './environment.ts';
 
 /**
- * Reads secrets from a folder: a secret is the file with its name, `a/b` a file in the subfolder `a`; a key is one more
- * level. A real agent uses a module for this.
+ * Reads secrets from a folder. A secret is the file with its name, so `a/b` is a file in the subfolder `a`, and a key
+ * adds one more level. The upstream agent uses a module for this.
  * @param resolved receives each value that is read
  */
 export function createSecretResolver(folder: string | undefined, resolved: Set<string>): ResolveSecret {

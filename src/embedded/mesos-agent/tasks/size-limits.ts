@@ -1,16 +1,17 @@
+/** Explains the operating system's limits on the size of a command's arguments and environment variables. */
 import { readFileSync } from 'node:fs';
 import { valueOr } from '../../../support/errors.ts';
 
 const kilobytes = (bytes: number) => `${Math.ceil(bytes / 1024)} KB`;
 
-/** With the null byte that ends it. */
+/** The size includes the terminating null byte. */
 const sizeOf = (text: string) => Buffer.byteLength(text) + 1;
 
 /** Linux allows 32 pages for each variable and argument (MAX_ARG_STRLEN); pages have at least 4 KB. */
 const pagesEach = 32;
 const smallestPage = 4096;
 
-/** In bytes; other systems only limit the sum. */
+/** Returns the limit for one variable or argument, in bytes. Systems other than Linux only limit the total. */
 function limitOfOne(): number {
   if (process.platform !== 'linux') return Number.POSITIVE_INFINITY;
   const maps = valueOr(() => readFileSync('/proc/self/smaps', 'latin1'), '');
@@ -32,7 +33,7 @@ export function refuseLongVariable(name: string, value: string): void {
   if (excess) throw new Error(excess);
 }
 
-/** What the system's E2BIG means for a command. */
+/** Explains why a command failed to start with E2BIG. */
 export function describeTooLong(command: readonly string[], environment: Readonly<Record<string, string>>): string {
   const parts = [
     ...command.map((word) => ({ what: 'the command', size: sizeOf(word) })),

@@ -8,7 +8,7 @@ import type { TaskUpdate } from './lifecycle.ts';
 export function sendUpdate(agent: Agent, task: AgentTask, update: TaskUpdate, uuid = newUuid()): void {
   const { journal, updates, silenced, counters, context } = agent;
   if (silenced.has(task.frameworkId) || isDone(task) || !isKnown(agent, task)) return;
-  const status = toStatus(task, update, uuid, agentIdOf(agent), context.appClock.now());
+  const status = toStatus(agent, task, update, uuid);
   journal.record({ k: 'status', fid: task.frameworkId, status });
   count(counters, status);
   if (isDone(task))
@@ -16,7 +16,7 @@ export function sendUpdate(agent: Agent, task: AgentTask, update: TaskUpdate, uu
   updates.added(task);
 }
 
-/** Whether it is in the journal, which may have another task with its id by now. */
+/** Whether this very task is still in the journal, which may have another task with the same id by now. */
 export function isKnown({ journal }: Agent, task: AgentTask): boolean {
   return findTask(journal.records, task.frameworkId, task.info.task_id.value) === task;
 }
@@ -26,7 +26,7 @@ function newUuid(): string {
 }
 
 /** A complete status, with its members in the order of the recorded ones. */
-function toStatus(task: AgentTask, update: TaskUpdate, uuid: string, agentId: string, nowMs: number): TaskStatus {
+function toStatus(agent: Agent, task: AgentTask, update: TaskUpdate, uuid: string): TaskStatus {
   const { state, message, source, reason, ...rest } = update;
   return {
     task_id: { value: task.info.task_id.value },
@@ -34,9 +34,9 @@ function toStatus(task: AgentTask, update: TaskUpdate, uuid: string, agentId: st
     ...(message === undefined ? {} : { message }),
     source,
     ...(reason === undefined ? {} : { reason }),
-    agent_id: { value: agentId },
+    agent_id: { value: agentIdOf(agent) },
     executor_id: { value: task.executorId },
-    timestamp: nowMs / 1000,
+    timestamp: agent.context.appClock.now() / 1000,
     uuid,
     ...rest,
   };

@@ -19,16 +19,16 @@ export interface TaskSpec {
   networks: readonly NetworkInfo[];
   /** The executor of the group that the task belongs to. */
   parent: (VolumeParent & { containerId: string }) | undefined;
-  /** Without the command's own variables. */
+  /** The environment, without the command's own variables. */
   environment: Environment;
   user: string;
   /** A part of every status, without the pid. */
   containerStatus: ContainerStatus;
-  /** Whether Docker runs it. */
+  /** Whether Docker runs the task. */
   inDocker: boolean;
-  /** Whether it ignores the policy of a kill. */
+  /** Whether the task ignores the kill policy of a KILL call. */
   ignoresPolicy: boolean;
-  /** How long it has to end if neither a kill nor the task has a policy; undefined: as long as Mesos gives it. */
+  /** The grace period if neither the kill nor the task has a policy. Undefined means Mesos' default. */
   usualGraceMs: number | undefined;
   /** The budget for each of `stdout` and `stderr`, and for Docker's copy of both. */
   outputBytes: number;

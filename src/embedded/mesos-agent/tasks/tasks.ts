@@ -34,8 +34,8 @@ export function startTask(agent: Agent, task: AgentTask, executor: AgentExecutor
 }
 
 /**
- * Takes over a task that an earlier agent started. Resolves when it is known whether that still runs. Docker may be
- * down, so it is only awaited for as long as an executor.
+ * Takes over a task that the agent's previous run started. Resolves when it is known whether the task still runs.
+ * Docker may be down, so the wait for a container ends after the executor reregistration timeout.
  */
 export async function resumeTask(
   agent: Agent,
@@ -127,7 +127,7 @@ function specOf(agent: Agent, task: AgentTask, executor: AgentExecutor): TaskSpe
     user: info.command?.user ?? framework?.user ?? '',
     containerStatus: containerStatusOf(ip, containerId, nested ? executor.containerId : undefined),
     inDocker,
-    // In its default form, the real command executor ignores it.
+    // The upstream command executor ignores a kill's policy, unless it uses the HTTP API.
     ignoresPolicy: !nested && !flags.httpCommandExecutor && !isDockers(info),
     usualGraceMs: isDockers(info) ? flags.docker?.graceMs : undefined,
     outputBytes: outputBytesOf(info, flags.budgets),
@@ -178,8 +178,8 @@ export function executorEnded(agent: Agent, executor: AgentExecutor, status: num
 }
 
 /**
- * A framework is completed when it has nothing left here; if nobody is to be told about it, pending acknowledgements
- * don't count.
+ * Completes a framework that has no executors left on this agent. A framework that is being shut down doesn't wait for
+ * pending acknowledgements.
  */
 export function endFrameworkIfIdle({ journal, silenced }: Agent, fid: string): void {
   const framework = journal.records.frameworks.get(fid);

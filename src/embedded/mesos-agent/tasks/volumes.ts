@@ -1,3 +1,4 @@
+/** Provides the volumes of tasks: finds, creates and deletes their folders, and links them into sandboxes. */
 import { chmod, mkdir, readdir, realpath, stat, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Resource, Secret, TaskInfo, Volume } from '../../../protocols/mesos/types.ts';
@@ -13,8 +14,8 @@ import type { ResolveSecret } from './environment.ts';
 export class VolumeError extends Error {}
 
 /**
- * Adds a task's volumes to its sandbox. Processes can't mount anything, so host paths and persistent volumes are links
- * and secrets are files, all at relative container paths, like the real agent's for tasks without an image.
+ * Adds a task's volumes to its sandbox. Processes can't mount anything, so host paths, persistent volumes and secret
+ * files are linked. Container paths must be relative, as upstream requires for tasks without an image.
  * @throws VolumeError
  */
 export async function prepareVolumes(
@@ -35,7 +36,7 @@ export async function prepareVolumes(
     const secret = secretOf(volume);
     const lent = await lentFolder(volume, context);
     if (secret) {
-      // Outside of the sandbox, whose files the agent serves.
+      // The secret's file is outside of the sandbox, since the agent serves the sandbox's files.
       const file = join(context.secretsFolder, String(secrets++));
       await writeSecret(file, secret, context.resolveSecret);
       await linkToOwn(file, target, volume.container_path);
@@ -49,7 +50,7 @@ export async function prepareVolumes(
 
 /** The executor of a task group, as far as volumes need it. */
 export interface VolumeParent {
-  /** Its sandbox. */
+  /** The executor's sandbox. */
   directory: string;
   resources: readonly Resource[];
 }
@@ -69,8 +70,8 @@ export function unknownSource({ container_path }: Volume): VolumeError {
 }
 
 /**
- * The folder for a volume in the task's own sandbox or, for a task of a group, in its executor's, which the group
- * shares. It is created if missing; undefined for volumes of other kinds.
+ * Creates and returns the folder of a SANDBOX_PATH volume. It is in the task's own sandbox or, to be shared by a task
+ * group, in the executor's. Returns undefined for volumes of other kinds.
  * @throws VolumeError
  */
 export async function lentFolder(
@@ -163,14 +164,17 @@ async function placeIn(sandbox: string, containerPath: string): Promise<string> 
 }
 
 async function linkHostPath(target: string, hostPath: string, signal: AbortSignal): Promise<void> {
-  // Checked by another process, since the path may be on a hanging network drive.
+  // Another process checks the path, since it may be on a hanging network drive.
   await runProgram(['test', '-e', hostPath], signal).catch((error) => {
     throw signal.aborted ? error : new VolumeError(`Path '${hostPath}' in HOST_PATH volume does not exist`);
   });
   await linkTo(hostPath, target, hostPath);
 }
 
-/** Adds a link to a folder or file of the agent's. Other users may not be able to pass all folders above those. */
+/**
+ * Links to a folder or file in the agent's work folder. The link is relative, since the task's user may not be able to
+ * traverse all folders above it.
+ */
 async function linkToOwn(source: string, target: string, shown: string): Promise<void> {
   await linkTo(relative(await realpath(dirname(target)), await realpath(source)), target, shown);
 }

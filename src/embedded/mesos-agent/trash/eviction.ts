@@ -4,9 +4,9 @@ import type { TrashEntry } from '../../../protocols/trash.ts';
 const togetherMs = 60_000;
 
 /**
- * The entries to delete: those that are too old, then the oldest until the rest fits. The size limit spares the newest
- * removal with data, and the newest that a restore replaced. Entries of an unfinished restore always stay, and
- * so do those that are kept for the user.
+ * Selects the trash entries to delete: those that are too old, then the oldest until the rest fits. The size limit
+ * spares the newest removal with data, and the newest volumes that a restore replaced. Entries of an unfinished restore
+ * always stay, and so do entries whose `keptUntil` hasn't passed.
  */
 export function surplusOf(
   entries: readonly TrashEntry[],

@@ -82,7 +82,7 @@ function swapInto(agent: Agent, id: string, { volume, replaced }: Partial<Swap>)
   swap(agent.trash, { ...entry, restore }, resource, replaced);
 }
 
-/** The answer only ends properly if the archive is complete. */
+/** Sends an entry's data as a tar archive. The response only ends properly if the archive is complete. */
 async function sendData(trash: Trash, id: string, response: ServerResponse): Promise<typeof handled> {
   const { workDir, closing, log } = trash;
   const data = dataFolder(workDir, id);
@@ -109,7 +109,7 @@ async function sendData(trash: Trash, id: string, response: ServerResponse): Pro
   return handled;
 }
 
-/** The entry only gets its data when all of that has arrived. */
+/** Unpacks a tar archive as an entry's data. The entry only gets the data once the whole archive has arrived. */
 export async function receiveData({ workDir, closing }: Trash, id: string, input: Readable): Promise<void> {
   if (!storedEntry(workDir, id)) throw noEntry(id);
   if (readEntry(workDir, id)) throw new HttpError(400, `The entry ${id} has its data already`);

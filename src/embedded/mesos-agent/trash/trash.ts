@@ -1,3 +1,7 @@
+/**
+ * The agent's trash, which upstream doesn't have. A destroyed persistent volume is moved here instead of being deleted,
+ * so that the data of a removed app can be restored.
+ */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -32,7 +36,7 @@ interface TrashOptions {
 /** Keeps destroyed volumes within limits of age and size. Its entries are only on the disk. */
 export interface Trash extends TrashOptions {
   readonly closing: AbortController;
-  /** One pass at a time. */
+  /** The limiter lets one eviction pass or upload run at a time. */
   readonly inTurn: Limiter;
   /** Destroyed volumes that couldn't be moved yet, as on a full disk, by their folders. */
   readonly pending: Map<string, DestroyedVolume>;
@@ -143,7 +147,7 @@ export async function listEntries(trash: Trash): Promise<TrashEntry[]> {
     const bytes = await measureEntry(workDir, id, closing.signal);
     sizes.set(id, bytes);
     const entry = readEntry(workDir, id);
-    // On a full disk it is measured again next time.
+    // If the size can't be stored on a full disk, the entry is measured again next time.
     if (entry) valueOr(() => writeEntry(workDir, { ...entry, bytes }), undefined);
   }
   return readEntries(workDir).map((entry) => ({ ...entry, bytes: entry.bytes ?? sizes.get(entry.id) }));
@@ -159,7 +163,7 @@ function schedulePass(trash: Trash, ms: number): void {
   trash.cancelPass();
   if (trash.closing.signal.aborted) return;
   trash.cancelPass = trash.clock.after(ms, () => {
-    // Timers stand still while a laptop sleeps, so the ages are checked every hour.
+    // Timers stand still while the host machine sleeps, so the ages are checked every hour.
     if (trash.pending.size > 0 || readEntries(trash.workDir).length > 0) schedulePass(trash, hourMs);
     evict(trash).catch((error: unknown) => {
       if (!trash.closing.signal.aborted) trash.log.warn('evicting from the trash failed', { error });

@@ -40,7 +40,7 @@ async function portOf(
   };
 }
 
-it('passes on what a client and the engine say, also after one side has ended', async () => {
+it('relays data between a client and the engine, also after one side has ended', async () => {
   const port = await portOf(true);
   const client = port.connect();
   client.end('the output of a container');
@@ -57,7 +57,7 @@ it('closes its connections with the agent', async () => {
   await closed;
 });
 
-it('answers nobody who may not use the cluster', async () => {
+it('rejects clients that may not use the cluster', async () => {
   const port = await portOf(false);
   const client = port.connect();
   client.write('GET /containers/json');

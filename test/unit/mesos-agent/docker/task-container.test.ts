@@ -249,7 +249,7 @@ describe('volumes', () => {
     expect(() => binds({ container_path: '/c', mode: 'RW' })).toThrow('Host path or volume source is required');
   });
 
-  test('lead a persistent one to where the image wants it', () => {
+  test('mount a persistent volume at the path that the image needs', () => {
     const data = {
       Type: 'bind',
       Source: '/work/volumes/1',
@@ -261,7 +261,7 @@ describe('volumes', () => {
     expect(Binds).toEqual(['/work/volumes/1:/var/lib/db:rw']);
   });
 
-  test('may be those of a driver', () => {
+  test('can use a volume driver', () => {
     const volumes = [{ container_path: '/c', mode: 'RO' as const, source: docker('v', 'd') }];
     expect(hostConfig(task({ image: 'i' }, { volumes }))).toMatchObject({ Binds: ['v:/c:ro'], VolumeDriver: 'd' });
     const two = ['d', 'e'].map((driver) => ({
