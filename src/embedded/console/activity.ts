@@ -9,17 +9,17 @@ import { json, type Services } from './services.ts';
 import { mesosEvents } from './sources.ts';
 import { type OutputFile, readRound } from './task-output.ts';
 
-/** What is followed for one page, until it disconnects. */
+/** The state of one page's activity stream, until the page disconnects. */
 interface Feed {
   services: Services;
   clock: Clock;
   signal: AbortSignal;
   response: ServerResponse;
-  /** By agent. */
+  /** The output files that are being followed, by agent id. */
   files: Map<string, Set<OutputFile>>;
 }
 
-/** In the master's operator API. */
+/** A task as the master's operator API describes it. */
 interface Task {
   task_id: { value: string };
   framework_id: { value: string };
@@ -36,10 +36,10 @@ interface MasterEvent {
 
 const pollMs = 500;
 const ended = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE)/;
-/** Of so many apps, the last failed task's output is sent too. */
+/** The output of the last failed task is sent too, for at most this many apps. */
 const mostFailed = 20;
 
-/** Answers with the history and the output of all apps as server-sent events, and then with what is added. */
+/** Streams the history and the output of all apps as server-sent events, followed by whatever is added later. */
 export function streamActivity(services: Services, clock: Clock, response: ServerResponse): typeof handled {
   const closed = new AbortController();
   response.once('close', () => closed.abort());
@@ -55,7 +55,9 @@ function send({ response, signal }: Feed, message: ActivityMessage): void {
   if (!signal.aborted) response.write(`data: ${JSON.stringify(message)}\n\n`);
 }
 
-/** Repeats a step, but not while the page is behind, and reports when it begins or ceases to fail. */
+/**
+ * Repeats a step, except while the page is behind with reading. Tells the page when the step starts or stops failing.
+ */
 async function poll(feed: Feed, source: string, step: (onSuccess: () => void) => Promise<void>): Promise<void> {
   const { clock, signal, response } = feed;
   let wasReadable = true;
@@ -86,7 +88,7 @@ function followHistory(feed: Feed): void {
   });
 }
 
-/** By the master's events, since polling would miss tasks that end at once. */
+/** Follows tasks by the master's events, since polling would miss tasks that end at once. */
 function followTasks(feed: Feed): void {
   void poll(feed, 'mesos', async (onSuccess) => {
     const failed = new AbortController();
@@ -105,7 +107,7 @@ function followTasks(feed: Feed): void {
 }
 
 async function takeEvent(feed: Feed, { type, task_added: added, task_updated: updated }: MasterEvent): Promise<void> {
-  // After a change of the leader, agents bring their tasks with them.
+  // After a change of the leader, tasks only become known when their agents register again.
   if (type === 'AGENT_ADDED') await listTasks(feed);
   if (added) addTask(feed, added.task);
   if (!updated || !ended.test(updated.state)) return;

@@ -10,9 +10,9 @@ import type { IsSilent } from './silent-nodes.ts';
 export interface Visit {
   /** The app, see {@link AppInstances.of}. */
   readonly name: string;
-  /** The instances that didn't answer. */
+  /** The addresses of the instances that didn't respond. */
   readonly failed: Set<string>;
-  /** Why the last one didn't, and when. */
+  /** The error of the last failed instance, and its monotonic time. */
   failure?: { error: HttpError; at: number };
 }
 
@@ -21,7 +21,7 @@ export interface Reached {
   socket: Socket;
 }
 
-/** What connecting needs. */
+/** What the proxy needs to connect to an app. */
 export interface Surroundings {
   instances: AppInstances;
   isSilent: IsSilent;
@@ -31,7 +31,7 @@ export interface Surroundings {
 
 /** After this time without a connection, the next instance is tried too: the node of the first may be dead. */
 const nextMs = 250;
-/** How long the last one has. */
+/** How long the last instance may take to accept the connection. */
 const lastMs = 5_000;
 
 /**
@@ -49,12 +49,12 @@ export async function connectToApp(around: Surroundings, visit: Visit): Promise<
     const { failure } = visit;
     if (!failure || usable.instances.length === 0) throw new HttpError(503, usable.lack);
     if (untried.length === 0 && since === failure.at) throw failure.error;
-    // They may have been replaced since Marathon named them.
+    // The instances may have been replaced since Marathon listed them, so fetch a newer list.
     since = failure.at;
   }
 }
 
-/** Notes that an instance doesn't answer. */
+/** Records that an instance doesn't respond. */
 export function noteFailure({ instances, clock }: Surroundings, visit: Visit, instance: Instance, error: Error): void {
   instances.failed(instance);
   visit.failed.add(addressOf(instance));

@@ -1,3 +1,4 @@
+/** Looks up the instances of an app in Marathon, with a short-lived cache, for the console's proxy to apps. */
 import type { Clock } from '../../support/clock.ts';
 import { json, type Services } from './services.ts';
 import type { IsSilent } from './silent-nodes.ts';
@@ -9,36 +10,37 @@ export interface Instance {
 
 export interface AppInstances {
   /**
-   * Finds the instances of an app that can be used, in the order in which to try them. That order stays the same for as
-   * long as they work: each only has the sessions of its own visitors.
+   * Finds the usable instances of an app, in the order in which to try them. The order stays the same as long as they
+   * work, since each instance only has the sessions of its own visitors.
    * @param name the parts of the app's id from the last to the first: `web.shop` is `/shop/web`
-   * @param since if given, what Marathon said before this time doesn't count
-   * @returns undefined if the app doesn't exist @throws HttpError when Marathon doesn't say
+   * @param since if given, responses to requests that Marathon got before this monotonic time aren't reused
+   * @returns undefined if the app doesn't exist
+   * @throws HttpError if the request to Marathon fails
    */
   of(name: string, since?: number): Promise<Usable | undefined>;
-  /** Reports that an instance doesn't answer, so that others are tried before it for a while. */
+  /** Reports that an instance doesn't respond, so that others are tried before it for a while. */
   failed(instance: Instance): void;
 }
 
 interface Usable {
   instances: readonly Instance[];
-  /** Why there are none, if so. */
+  /** The explanation for the user in case `instances` is empty. */
   lack: string;
 }
 
-/** How long to reuse Marathon's last answer: a page makes many requests at once. */
+/** Marathon's last response is reused for this long, since a page makes many requests at once. */
 const freshMs = 1_000;
 /**
- * How long to wait for a new answer before the last one is used: while Marathon changes its leader, apps go on. Also how
- * long to wait for the nodes, of which the fastest are tried first.
+ * If Marathon takes longer than this, its last response is used, so that apps stay reachable while it changes its
+ * leader. Instances whose nodes take longer than this are tried last.
  */
 const waitMs = 250;
-/** How long the last answer can be used at all: another app may have got the port since. */
+/** An older response is never used, since another app may have got the port in the meantime. */
 const usableMs = 600_000;
-/** How long an instance that failed comes after the others. */
+/** For this long, an instance that has failed is tried after the others. */
 const avoidMs = 5_000;
 
-/** An answer of Marathon, and when it was asked. */
+/** A pending or completed lookup in Marathon, with the monotonic time of its request. */
 interface Answer<T> {
   at: number;
   app: T;
@@ -118,7 +120,7 @@ async function look(services: Services, name: string): Promise<Usable | undefine
   const running = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
   const well = running.filter(({ healthCheckResults = [] }) => healthCheckResults.every(({ alive }) => alive));
   const sorted = well.sort((a, b) => (a.id < b.id ? -1 : 1));
-  // A new leader of Marathon has checked none yet, so those are used too.
+  // Tasks without health check results are used too, since a new leader of Marathon has checked none yet.
   const instances = byPreference(sorted, ({ healthCheckResults = [] }) => healthCheckResults.length === 0).flatMap(
     ({ host, ports: [port] = [] }) => (port === undefined ? [] : { host, port }),
   );

@@ -25,7 +25,7 @@ export interface AppProxy {
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void>;
 }
 
-/** How long an instance may take to answer before its node is asked whether it works. */
+/** While an instance hasn't responded, its node is probed at this interval. */
 const silenceMs = 1_000;
 
 /**
@@ -85,7 +85,10 @@ function appNamed({ headers }: IncomingMessage, { domain, console }: { domain: s
   return host.slice(0, -domain.length - 1);
 }
 
-/** Closes a connection that waits for an answer from a node that doesn't serve anybody. @returns ends that */
+/**
+ * Closes the connection if the instance's node turns out to be unresponsive.
+ * @returns a function that stops watching the node
+ */
 function endIfSilent({ isSilent, clock }: Surroundings, { host }: Instance, socket: Socket): Cancel {
   let isOver = false;
   const cancel = clock.every(silenceMs, async () => {
@@ -97,7 +100,7 @@ function endIfSilent({ isSilent, clock }: Surroundings, { host }: Instance, sock
   };
 }
 
-/** @returns the error if the app closed the connection before its answer began */
+/** @returns the error if the app closed the connection before its response began */
 function forward(request: IncomingMessage, response: ServerResponse, socket: Socket): Promise<Error | undefined> {
   return new Promise((resolve) => {
     const upstream = startRequest({
@@ -134,7 +137,7 @@ function forwarded({ socket, headers }: IncomingMessage): string[] {
   ];
 }
 
-/** Removes such headers from the client's request: apps believe the first value. */
+/** Removes the client's own forwarding headers, since apps trust the first value. */
 function unclaimed(raw: readonly string[]): string[] {
   return mapHeaders(raw, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value));
 }

@@ -4,12 +4,13 @@ import { HttpError } from '../../support/http-server.ts';
 import type { ProbeNodes } from './node-probe.ts';
 import { type Agent, addressOf, type Services, splitAddress } from './services.ts';
 
-/** How long to wait for the leading master: the cluster is shown without it too. */
+/** The wait for the leading master is short, since the cluster can be shown without its response. */
 const patienceMs = 300;
 
 /**
- * Returns a function that looks at the cluster. Only the leading master knows nodes that joined later; while none leads,
- * and until agents have come to a new one, they stay as they were.
+ * Returns a function that describes the cluster and the state of its nodes. Only the leading master knows the nodes
+ * that were added after the console started. While no master leads, or no agent has registered with a new one, the last
+ * known agents are used.
  */
 export function createClusterInfo(
   { cluster }: ConsoleSettings,
@@ -25,7 +26,7 @@ export function createClusterInfo(
   };
 }
 
-/** Nodes of agents that aren't in the known list. */
+/** Lists the nodes that were added after the console started: those of agents that aren't in `known`. */
 function laterNodes(known: readonly ConsoleNode[], agents: readonly Agent[]): ConsoleNode[] {
   const names = new Set(known.map(({ name }) => name));
   return agents
@@ -34,12 +35,15 @@ function laterNodes(known: readonly ConsoleNode[], agents: readonly Agent[]): Co
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
-/** The name from devcluster, or else the host's. */
+/** Returns the agent's `node` attribute, which devcluster sets, or else its host name. */
 function nodeOf({ attributes, hostname }: Agent): string {
   return typeof attributes?.node === 'string' ? attributes.node : hostname;
 }
 
-/** A later node has the services of every node, with the same port offsets from its agent's as on a control node. */
+/**
+ * An added node runs the components that every node has. Their ports have the same offsets from the agent's port as on
+ * a control node.
+ */
 function agentNode(agent: Agent, model: ConsoleNode | undefined): ConsoleNode {
   const [host, port] = splitAddress(addressOf(agent));
   const services = model?.services ?? [];

@@ -17,9 +17,9 @@ import { marathonEvents, mesosEvents } from './sources.ts';
 
 export interface Console {
   answer(request: HttpRequest, response: ServerResponse): Promise<HttpAnswer | typeof handled>;
-  /** For WebSockets of the page. */
+  /** Accepts the page's WebSocket for a shell in a task. */
   upgrade(request: HttpRequest, socket: Duplex, head: Buffer): Promise<void>;
-  /** For names below `<cluster>.localhost`. */
+  /** Serves the host names below `<cluster>.localhost`. */
   apps: AppProxy;
   close(): void;
 }
@@ -37,7 +37,7 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
   const events = createEventHub(sources, { name: 'cluster', document: cluster }, clock, log);
   const isSilent = createSilentNodes(settings, network, clock);
   const policy = pagePolicy(settings.cluster.consoles.slice(1));
-  const routes = [...serviceRoutes(settings, services), ...ownRoutes(settings, context, services, cluster, events)];
+  const routes = [...serviceRoutes(settings, services), ...ownRoutes(settings, context, { services, cluster, events })];
   return {
     async answer(request, response) {
       const { path } = request;
@@ -73,9 +73,12 @@ export function createConsole(settings: ConsoleSettings, context: ServiceContext
 /** How long Marathon may take to name its leader. */
 const leaderMs = 1_000;
 
-/** Whether this console has apps to show. Pages ask that before they move here from a node that is gone. */
+/**
+ * Reports whether this console can reach a leading Marathon. A page whose own node is gone checks this before it moves
+ * here.
+ */
 async function readiness(services: Services): Promise<HttpAnswer> {
   const leader = await services.leadingMarathon(AbortSignal.timeout(leaderMs)).catch(() => undefined);
-  // To browsers, another node's console is another site.
+  // The page of another node's console has another origin.
   return { status: leader === undefined ? 503 : 200, headers: { 'Access-Control-Allow-Origin': '*' }, body: '' };
 }

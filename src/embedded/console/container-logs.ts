@@ -7,8 +7,8 @@ import { HttpError } from '../../support/http-server.ts';
 import { connectionTo, listContainers, stream } from '../docker-engine.ts';
 
 /**
- * Docker selects logs by lines, not by bytes. Lines are longer than this, but only some of the lines in a node's log
- * belong to the service.
+ * Docker selects logs by lines, not by bytes, so the size is converted. The estimate is low on purpose, since only some
+ * of the lines in a node's log belong to the service.
  */
 const bytesPerLine = 20;
 
@@ -34,11 +34,11 @@ export async function openContainerLog(
   const prefix = container.Labels[dockerLabels.kind] === 'node' ? `${component} | ` : '';
   const path = `/containers/${container.Id}/logs?stdout=1&stderr=${prefix ? 0 : 1}&follow=1&tail=${Math.ceil(bytes / bytesPerLine)}`;
   const log = await stream(engine, path, undefined);
-  // Reads as fast as the client does, and ends with it.
+  // The pipeline reads only as fast as the client does, and ends when the client disconnects.
   return (response) => void pipeline(log, (output) => ownLines(output, prefix), response).catch(() => {});
 }
 
-/** The rest of the lines that begin with the prefix, from Docker's stream. */
+/** Yields the lines of Docker's stream that begin with the prefix, without the prefix. */
 async function* ownLines(output: AsyncIterable<Buffer>, prefix: string): AsyncGenerator<string> {
   const split = createDemultiplexer(false);
   // Chunks may end in the middle of a character.

@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { ConsoleConnection } from '../../protocols/console.ts';
+import { createBackoff } from '../../support/backoff.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import { handled } from '../../support/http-server.ts';
@@ -21,22 +22,22 @@ export interface EventSource {
 }
 
 export interface EventHub {
-  /** Answers with a stream of server-sent events, which ends when the page is closed. */
+  /** Responds with a stream of server-sent events, which ends when the page is closed. */
   attach(response: ServerResponse): typeof handled;
   close(): void;
 }
 
-/** Pauses before a source is tried again; the first one applies after a stream that worked. */
-const againMs = { first: 50, longest: 1000 };
+/** The delays before reconnecting to a source. They start over after each successful connection. */
+const reconnectPolicy = { firstMs: 50, maxMs: 1000 };
 const lookAgainMs = 1_000;
-/** Shows a page that the console is still there. */
+/** A heartbeat at this interval shows a page that the console is still there. */
 const beatMs = 5_000;
 /** A page that is this far behind was suspended, and starts over when it resumes. */
 const mostBehind = 32 << 20;
 
 /**
- * One subscription to each source for all pages, and none while there is no page.
- * @param look a further document, which is sent to each new page, and whenever it has changed
+ * Distributes events to all open pages. The hub has one subscription to each source, and none while no page is open.
+ * @param look a document that is polled, and sent to each new page and whenever it has changed
  */
 export function createEventHub(
   sources: readonly EventSource[],
@@ -64,13 +65,13 @@ export function createEventHub(
   };
 
   const keepFollowing = async (source: EventSource, signal: AbortSignal) => {
-    let pauseMs = againMs.first;
+    const backoff = createBackoff(reconnectPolicy);
     while (!signal.aborted) {
       try {
         await source.follow(
           {
             onConnected(leader) {
-              pauseMs = againMs.first;
+              backoff.reset();
               setConnection({ source: source.name, state: 'connected', ...(leader === undefined ? {} : { leader }) });
             },
             onEvent: (json) => send(source.name, json),
@@ -82,8 +83,7 @@ export function createEventHub(
       }
       if (signal.aborted) return;
       if (connections.get(source.name)?.state !== 'lost') setConnection({ source: source.name, state: 'lost' });
-      await pause(clock, pauseMs, signal);
-      pauseMs = Math.min(pauseMs * 2, againMs.longest);
+      await pause(clock, backoff.next(), signal);
     }
   };
 

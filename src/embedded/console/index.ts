@@ -8,8 +8,8 @@ import type { ServiceContext, StartService } from '../service.ts';
 import type { Console } from './console.ts';
 
 /**
- * The console: the cluster's web page, its access to the services, and the pages of apps. Until somebody opens a page,
- * it only listens.
+ * Starts the console's server, which serves the cluster's web UI, forwards its requests to the cluster's services, and
+ * proxies the web pages of apps. To save memory, the code for all this is only loaded at the first request.
  */
 export const start: StartService = async (context) => {
   const settings = readConsoleSettings(context.env);
@@ -35,7 +35,7 @@ async function listenForPages({ listen }: ConsoleSettings, context: ServiceConte
   const server = createHttpServer({
     log,
     allowedHosts: { names: [hostname().toLowerCase()] },
-    // Browsers send no credentials to another site.
+    // The page of another node's console requests /ready, and browsers send no credentials across origins.
     openPaths: /^\/ready$/,
     onError(error, { method, path }) {
       log.error('request failed', { method, path, error: messageOf(error) });
@@ -52,7 +52,7 @@ async function listenForPages({ listen }: ConsoleSettings, context: ServiceConte
   log.info('serving', { http: `${listen.host}:${port}` });
 }
 
-/** A separate server without the console's rules: apps decide themselves what pages may do. */
+/** Apps get a separate server without the console's security headers, since each app decides what its pages may do. */
 async function listenForApps({ apps }: ConsoleSettings, { network }: ServiceContext, load: Load, defer: Defer) {
   if (!apps) return;
   // Node.js reports requests that it can't forward as errors.

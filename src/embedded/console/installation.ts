@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../support/package-root.ts';
 
-/** The answer's body if the package from which this console was started isn't there any more. */
+/** Returns the body of an error response if the package from which this console was started no longer exists. */
 export function missingInstallation(): { message: string; hint: string } | undefined {
   if (existsSync(join(packageRoot(), 'package.json'))) return undefined;
   return {

@@ -11,10 +11,10 @@ import { commonHeaders, contentPolicy } from './rules.ts';
 
 const mostBytes = 10 << 20;
 const usualBytes = 64 << 10;
-/** How often to check a log: file notifications aren't reliable on all systems. */
+/** A log is polled at this interval, since file notifications aren't reliable on all systems. */
 const lookMs = 250;
 
-/** Answers with the end of a service's log, and then with new lines until the client disconnects. */
+/** Streams the end of a service's log, and then new lines until the client disconnects. */
 export async function streamLog(
   settings: ConsoleSettings,
   request: HttpRequest,
@@ -37,8 +37,8 @@ export async function streamLog(
 }
 
 /**
- * @returns a function that writes the log, and closes its files. @throws HttpError if there is no log, or it isn't
- *   accessible
+ * @returns a function that writes the log to a response, and closes the log's files afterwards
+ * @throws HttpError if there is no log, or it isn't accessible
  */
 async function openLog(
   { nodesDir, engineSocket, cluster }: ConsoleSettings,
@@ -57,19 +57,20 @@ async function openLog(
   const path = join(nodesDir, node, 'logs', `${component}.log`);
   const file = isKnown && /^[\w-][\w.-]*$/.test(node) ? await open(path).catch(() => undefined) : undefined;
   if (!file) throw new HttpError(404, { message: `There is no log of ${node}/${component}` });
-  return (response) => void follow(path, file, bytes, response, clock);
+  return (response) => void follow({ path, file }, bytes, response, clock);
 }
 
-/** Continues with the next file when the log is rotated. */
-async function follow(path: string, first: FileHandle, bytes: number, response: ServerResponse, clock: Clock) {
-  let file = first;
+/** Copies the last `bytes` of an open log, and then new lines. Continues with the next file when the log is rotated. */
+async function follow(log: { path: string; file: FileHandle }, bytes: number, response: ServerResponse, clock: Clock) {
+  const { path } = log;
+  let { file } = log;
   try {
     let at = await beginning(file, bytes);
     while (!response.destroyed) {
       at += await copy(file, at, response);
       const next = (await isCurrent(path, await file.stat())) ? undefined : await open(path).catch(() => undefined);
       if (!next) {
-        // During a rotation the path is missing for a moment, but its folder only goes with the node.
+        // During a rotation the file is missing for a moment, but the folder only disappears when the node is removed.
         if (!existsSync(dirname(path))) break;
         await new Promise<void>((resolve) => void clock.after(lookMs, resolve));
         continue;

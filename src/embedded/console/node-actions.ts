@@ -13,11 +13,14 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(['kill', 'pause', 'resume', 'partition', 'heal'].map((fault) => [fault, ['node', fault]])),
 };
 
-/** The action is complete, unless it concerns the node that answers, which may be about to end. */
+/**
+ * This response means that the action is complete. For the console's own node it is sent earlier, since that node may
+ * be about to end.
+ */
 const accepted: HttpAnswer = { status: 202, headers: commonHeaders, body: {} };
 
 /**
- * Makes a node fail on purpose, or ends that, by devcluster's own command, which also takes the cluster's lock.
+ * Injects a fault into a node, or undoes one, by running the devcluster command, which also takes the cluster's lock.
  * @throws HttpError with the command's own message
  */
 export async function actOnNode(
@@ -37,7 +40,7 @@ export async function actOnNode(
   const { PATH, HOME, USER } = process.env;
   const child = spawn(process.execPath, [join(packageRoot(), 'bin', 'devcluster.js'), ...args], {
     cwd: nodesDir,
-    // It must continue when it ends the node that runs it.
+    // The command must survive if it kills the node of this console.
     detached: true,
     stdio: ['ignore', 'pipe', 'ignore'],
     env: { PATH, HOME, USER, XDG_STATE_HOME: join(nodesDir, '../../..') },
@@ -56,7 +59,7 @@ export async function actOnNode(
   throw new HttpError(statuses[code ?? 1] ?? 500, explanation(output));
 }
 
-/** By the exit codes of the command line. */
+/** The HTTP status for each exit code of the command. */
 const statuses: Readonly<Record<number, number>> = { 2: 400, 3: 501, 4: 504, 5: 404, 6: 409 };
 
 function explanation(output: string): { message: string; hint?: string } {

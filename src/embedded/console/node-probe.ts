@@ -12,10 +12,10 @@ import { type Services, splitAddress } from './services.ts';
 /** Adds the state of nodes and their services, and which services lead. */
 export type ProbeNodes = (nodes: readonly ConsoleNode[]) => Promise<ConsoleNode[]>;
 
-/** A service that takes longer to answer is shown as down, unless the machine is busy. */
+/** A service that takes longer to respond is shown as down. The timeout is extended on a busy machine. */
 const usualMs = 800;
 
-/** Paths that services can answer with very little work. */
+/** Paths that each service can serve with very little work. ZooKeeper has no HTTP server, and is probed with `srvr`. */
 const paths: Readonly<Partial<Record<Component, string>>> = {
   'mesos-master': '/health',
   'mesos-agent': '/health',
@@ -51,7 +51,7 @@ export function createNodeProbe(
     }
   };
   const leaders = async (): Promise<Set<string>> => {
-    // Who leads may come later; that a node is gone may not.
+    // This timeout isn't extended: the page may learn the leaders later, but must see promptly that a node is gone.
     const signal = AbortSignal.timeout(usualMs);
     const answers = await Promise.allSettled([
       services.leadingMaster(signal).then((url) => new URL(url).host),

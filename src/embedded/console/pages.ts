@@ -9,7 +9,7 @@ import { commonHeaders } from './rules.ts';
 /** The output of the build for src/console/. */
 const folder = () => join(packageRoot(), 'dist', 'console');
 
-/** By file extension. */
+/** The content types by file extension. */
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
@@ -23,7 +23,7 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Serves the page and its files. Those in /assets/ have a hash of their content in their names, and never change. A
+ * Serves the web UI's static files. Those in /assets/ have a hash of their content in their names, and never change. A
  * file may also exist in compressed form.
  */
 export async function page({ path, headers }: HttpRequest, policy: string): Promise<HttpAnswer> {
@@ -48,8 +48,8 @@ export async function page({ path, headers }: HttpRequest, policy: string): Prom
 }
 
 /**
- * An open page of another build requests files that this one doesn't have. It gets a script that reloads it, and empty
- * styles, without which the page of b77af15 wouldn't run that script.
+ * A page that was opened before an upgrade requests assets that this build doesn't have. It gets a script that reloads
+ * the page, and empty styles, without which the page of release b77af15 wouldn't run that script.
  */
 async function substituteFor(name: string): Promise<Buffer | undefined> {
   if (!/^assets\/.*\.(js|css)$/.test(name)) return undefined;

@@ -4,21 +4,22 @@ import { commonHeaders, contentPolicy } from './rules.ts';
 import type { ServiceCall } from './services.ts';
 
 /**
- * Forwards a request to a service, and returns its answer unchanged.
- * @param ask called with the request's method, headers and body
+ * Forwards a request to a service, and relays the service's response.
+ * @param send is called with the request's method, headers and body
  */
 export async function passOn(
   request: HttpRequest,
   response: ServerResponse,
-  ask: (call: ServiceCall) => Promise<IncomingMessage>,
+  send: (call: ServiceCall) => Promise<IncomingMessage>,
 ): Promise<typeof handled> {
   const gone = new AbortController();
-  // Aborting creates an error with its stack, as `pipeline` does too: that is too slow for each of a page's requests.
+  // Only an unfinished request is aborted, and `pipeline` is avoided: both create an error with a stack trace, which is
+  // too slow to do for each of a page's requests.
   response.once('close', () => response.writableFinished || gone.abort());
   const body = await request.body();
   const headers: Record<string, string> = {};
   for (const name of passed) if (request.headers[name] !== undefined) headers[name] = String(request.headers[name]);
-  const answer = await ask({
+  const answer = await send({
     method: request.method,
     headers,
     ...(body.length > 0 ? { body } : {}),

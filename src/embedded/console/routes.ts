@@ -11,7 +11,7 @@ import { commonHeaders } from './rules.ts';
 import type { Services } from './services.ts';
 import { readZnode } from './znodes.ts';
 
-/** `params` are still percent-encoded. */
+/** A route of the console's API. The handler's `params` are still percent-encoded. */
 export interface ApiRoute {
   path: RegExp;
   handler: HttpHandler;
@@ -19,7 +19,7 @@ export interface ApiRoute {
 
 /** The services' own APIs, below the console's address. */
 export function serviceRoutes(settings: ConsoleSettings, services: Services): ApiRoute[] {
-  /** The path after a prefix of `words` parts, with the query. */
+  /** Returns the request's path and query without the path's first segments. */
   const rest = ({ url }: HttpRequest, words: number) =>
     `/${url
       .split('/')
@@ -55,9 +55,7 @@ export function serviceRoutes(settings: ConsoleSettings, services: Services): Ap
 export function ownRoutes(
   settings: ConsoleSettings,
   context: ServiceContext,
-  services: Services,
-  cluster: () => Promise<ConsoleCluster>,
-  events: EventHub,
+  { services, cluster, events }: { services: Services; cluster: () => Promise<ConsoleCluster>; events: EventHub },
 ): ApiRoute[] {
   return [
     {

@@ -18,10 +18,10 @@ export function pagePolicy(others: readonly string[]): string {
   ].join('; ');
 }
 
-/** For content from services and tasks: browsers that show it never execute it. */
+/** The Content-Security-Policy for content from services and tasks: browsers may show it, but never execute it. */
 export const contentPolicy = "default-src 'none'; frame-ancestors 'none'; sandbox";
 
-/** Headers of all answers. */
+/** The headers of all responses. */
 export const commonHeaders = {
   'X-Content-Type-Options': 'nosniff',
   'Referrer-Policy': 'same-origin',
@@ -29,9 +29,9 @@ export const commonHeaders = {
 } as const;
 
 /**
- * Why a request to the console's API is refused, or undefined. Pages of other origins can't use it. Requests that
- * change something or open a channel must name the console's own page as their origin; other programs can use the
- * services directly.
+ * Returns why a request to the console's API must be rejected, or undefined if it is allowed. Pages of other origins
+ * can't use the API. Requests that change something or open a WebSocket must name the console's own page as their
+ * origin; other programs can use the services directly.
  */
 export function refusal({ method = 'GET', headers }: Pick<IncomingMessage, 'method' | 'headers'>): string | undefined {
   const site = headers['sec-fetch-site'];

@@ -7,20 +7,26 @@ import type { Network } from '../../support/network.ts';
 
 export type ServiceCall = Pick<HttpCall, 'method' | 'headers' | 'body' | 'signal' | 'findLeader'>;
 
-/** Requests to the cluster's services, whichever instance answers. All methods throw HttpError 503 if none does. */
+/**
+ * A client for the cluster's services, which tries their instances in turn. All methods throw HttpError 503 if no
+ * instance responds.
+ */
 export interface Services {
-  /** Any Marathon, which forwards to the leading one. */
+  /** Sends a request to any Marathon, which forwards it to the leading one. */
   marathon(path: string, call?: ServiceCall): Promise<IncomingMessage>;
-  /** The leading master. */
+  /** Sends a request to the leading master. */
   mesos(path: string, call?: ServiceCall): Promise<IncomingMessage>;
-  /** A certain service by its URL. */
+  /**
+   * Sends a request to this URL.
+   * @param what the service's name for error messages
+   */
   at(what: string, url: string, call?: ServiceCall): Promise<IncomingMessage>;
-  /** `host:port`; undefined while none leads. */
+  /** Returns the leading Marathon's `host:port`, or undefined while none leads. */
   leadingMarathon(signal?: AbortSignal): Promise<string | undefined>;
   /** The base URL of the leading master. */
   leadingMaster(signal?: AbortSignal): Promise<string>;
   agents(signal?: AbortSignal): Promise<readonly Agent[]>;
-  /** An agent by its id. @throws HttpError 404 */
+  /** Sends a request to the agent with this id. @throws HttpError 404 */
   agent(id: string, path: string, call?: ServiceCall): Promise<IncomingMessage>;
 }
 
@@ -33,7 +39,7 @@ export interface Agent {
   attributes?: Record<string, unknown>;
 }
 
-/** If no answer begins within this time, the request fails. */
+/** If no response begins within this time, the request fails. */
 const answerMs = 30_000;
 /** How long to wait for a master to name the leader before trying another. */
 const redirectMs = 2_000;
@@ -41,7 +47,7 @@ const couldNotConnect = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 
 
 export function createServices(settings: ConsoleSettings, network: Network): Services {
   const { authorization, ca, proxy } = settings;
-  /** The master that answered last is asked first. */
+  /** The last known leader is tried first. */
   let [master] = settings.mesos;
   /** The last known addresses of agents. */
   const addresses = new Map<string, string>();
@@ -101,7 +107,8 @@ export function createServices(settings: ConsoleSettings, network: Network): Ser
       for (const url of urls) {
         try {
           const answer = await open(`${url}/master/redirect`, signal ? { signal } : {}, { timeoutMs: redirectMs });
-          // Destroying it closes the connection, and this is asked before each request to the master.
+          // Destroying the response would close its connection, which is worth keeping: this runs before each request
+          // to the master.
           if (answer.complete) answer.resume();
           else answer.destroy();
           const location = redirection(answer);

@@ -14,7 +14,7 @@ interface ContainerId {
 }
 
 const server = new WebSocketServer({ noServer: true, maxPayload: 1 << 20 });
-/** The best shell that is installed, without the user's own settings: a task has no home folder. */
+/** Starts bash if it is installed, and otherwise sh. No user settings are read, since a task has no home folder. */
 const shell = "export PS1='$ '; command -v bash >/dev/null && exec bash --norc; exec sh";
 
 /**
@@ -57,7 +57,7 @@ export function openShell(
       page.send(JSON.stringify({ exit: exitCode(end.exit_status ?? 0) }));
     } catch (error) {
       const body = error instanceof HttpError ? error.answer.body : undefined;
-      // When the agent is gone, the page says by itself that the connection has ended.
+      // If the agent is gone, no message is needed: the page itself shows that the connection has ended.
       if (page.readyState === page.OPEN && typeof body === 'object' && 'message' in body)
         page.send(JSON.stringify({ error: String(body.message) }));
     }
@@ -123,7 +123,9 @@ async function launch(
   });
 }
 
-/** The stream of calls with the typed input. Its answer comes at the end, and is empty. */
+/**
+ * Opens the streaming request that carries the user's input. The agent's response is empty, and only comes at the end.
+ */
 function attachInput(
   network: Network,
   agent: string,
@@ -157,7 +159,7 @@ function typed(data: Buffer): object {
   return { type: 'DATA', data: { type: 'STDIN', data: data.toString('base64') } };
 }
 
-/** Undefined for an invalid message. */
+/** Converts the page's resize message to Mesos' format. Returns undefined for an invalid message. */
 function control(data: Buffer): object | undefined {
   const [columns, rows] =
     /^\{\s*"resize"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)\s*\]\s*\}$/.exec(data.toString('utf8'))?.slice(1) ?? [];

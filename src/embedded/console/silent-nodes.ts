@@ -6,17 +6,17 @@ import type { Network } from '../../support/network.ts';
 import { splitAddress } from './services.ts';
 
 /**
- * Whether a node accepts connections without serving them, as while it is paused.
- * @param withinMs the longest time to wait for an answer; by default longer on a busy machine
+ * Checks whether a node is unresponsive: it accepts connections without serving them, as while it is paused.
+ * @param withinMs the longest time to wait for a response; the default is extended on a busy machine
  */
 export type IsSilent = (host: string, withinMs?: number) => Promise<boolean>;
 
-/** How long an answer counts. */
+/** The result of a probe is reused for this long. */
 const freshMs = 1_000;
-/** How long an agent may take to answer. */
+/** How long an agent may take to respond. */
 const answerMs = 500;
 
-/** Asks the node's agent, which has the same port on all nodes. */
+/** The check probes the node's agent, which has the same port on all nodes. */
 export function createSilentNodes({ cluster }: ConsoleSettings, network: Network, clock: Clock): IsSilent {
   const services = cluster.nodes.flatMap((node) => node.services);
   const agent = services.find(({ component }) => component === 'mesos-agent');
@@ -27,7 +27,7 @@ export function createSilentNodes({ cluster }: ConsoleSettings, network: Network
       await httpCall(url, { agent: network.httpAgent, timeoutMs: answerMs + clock.patience() });
       return false;
     } catch (error) {
-      // A node that refuses connections is noticed without asking.
+      // Only a timeout counts. Callers notice a node that refuses connections by themselves.
       return systemCode(error) === 'ETIMEDOUT';
     }
   };
@@ -42,7 +42,7 @@ export function createSilentNodes({ cluster }: ConsoleSettings, network: Network
         return silent;
       });
     }
-    // Nobody waits for a node that was silent before.
+    // If the node was unresponsive last time, the caller doesn't wait for the new probe.
     if (node.silent || !node.asked) return node.silent;
     const { asked, at } = node;
     if (withinMs === undefined) return asked;

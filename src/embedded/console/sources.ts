@@ -58,7 +58,7 @@ export function mesosEvents(services: Services, clock: Clock): EventSource {
 
 /**
  * Reads a stream for as long as its server leads.
- * @throws for an error answer, and the stream's errors
+ * @throws for an error response, and the stream's errors
  */
 async function whileLeading(
   stream: IncomingMessage,

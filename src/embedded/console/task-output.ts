@@ -1,3 +1,4 @@
+/** Polls the output files of tasks through their agent's files API, for the console's activity stream. */
 import type { OutputChunk } from '../../protocols/console-activity.ts';
 import { maxReadBytes } from '../../protocols/mesos/files.ts';
 import { json, type Services } from './services.ts';
@@ -5,10 +6,10 @@ import { json, type Services } from './services.ts';
 /** A task's stdout or stderr that is being followed. Times are in ms since 1970. */
 export interface OutputFile extends Pick<OutputChunk, 'agent' | 'task' | 'stream'> {
   path: string;
-  /** When it was last known to be empty. */
+  /** When the file was last known to be empty. */
   emptyAt: number;
   endedAt?: number | undefined;
-  /** How far it was sent; undefined before the first chunk. */
+  /** The offset up to which the file was sent; undefined before the first chunk. */
   offset?: number;
   size: number;
   checkedAt: number;
@@ -22,12 +23,18 @@ interface Round {
   send(chunk: OutputChunk): void;
 }
 
-/** What the files of one agent share in a round. One that has more is skipped ahead to its last lines. */
+/**
+ * The files of one agent share this many bytes in each round of polling. A file with more new output than its share
+ * skips ahead to its last lines.
+ */
 const roundBytes = 2 * maxReadBytes;
 const leastBytes = 2048;
-/** Limits the number of very short lines. */
+/** A file may send one line for each of these bytes in its share, which limits floods of very short lines. */
 const bytesPerLine = 128;
-/** The files API can't report new data. Files that were idle this long are polled in turns, so many in a round. */
+/**
+ * The files API can't announce new data, so files are polled. Those that were idle for this long take turns,
+ * `idlePerRound` at a time.
+ */
 const idleMs = 5000;
 const idlePerRound = 16;
 const timeoutMs = 5000;

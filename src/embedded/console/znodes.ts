@@ -10,7 +10,8 @@ const sessionMs = 4_000;
 const mostBytes = 1 << 20;
 
 /**
- * A znode with its data and the names of its children, read with a new session: pages request one only now and then.
+ * Reads a znode with its data and the names of its children. Each call opens a new session, since pages only request
+ * znodes now and then.
  */
 export async function readZnode(servers: string, path: string, context: ServiceContext): Promise<HttpAnswer> {
   if (!isPath(path)) throw new HttpError(400, { message: `'${path}' is not the path of a znode` });
@@ -36,7 +37,7 @@ export async function readZnode(servers: string, path: string, context: ServiceC
   }
 }
 
-/** As text if it is valid UTF-8. */
+/** Returns the data as text if it is valid UTF-8, and otherwise in base64. */
 function shown(data: Buffer): { text: string } | { base64: string } {
   const cut = data.subarray(0, mostBytes);
   try {

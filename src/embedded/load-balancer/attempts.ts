@@ -9,7 +9,10 @@ export interface Failure {
   kind: 'unsent' | 'repeatable' | 'final' | 'timeout';
 }
 
-/** Serves a client by one instance. Resolves without a failure if that has worked, or if the client has left. */
+/**
+ * Tries to serve a client with one instance. Resolves with undefined if that has worked, or if the client has
+ * disconnected.
+ */
 type Attempt = (instance: Instance, isFirst: boolean) => Promise<Failure | undefined>;
 
 /** If all instances refuse, Marathon may be about to report their successors, so they are tried for a while. */
@@ -17,7 +20,7 @@ const retry = { everyMs: 100, forMs: 2_000 };
 const mostRepeats = 3;
 
 /**
- * Tries the backend's instances in turn, always by the latest routes.
+ * Tries the backend's instances one after the other. Each attempt uses the latest routes.
  * @param cookie names the instance to begin with
  * @returns the response for the client if no instance has served it
  */

@@ -9,7 +9,7 @@ export interface Balancer {
   readonly settings: BalancerSettings;
   readonly context: ServiceContext;
   routes: Routes;
-  /** How many instances each backend has chosen, by its key. */
+  /** The round-robin counter of each backend, by the backend's key. */
   readonly turns: Map<string, number>;
   /** When instances last refused a connection, by their addresses. */
   readonly failedAt: Map<string, number>;
@@ -23,11 +23,11 @@ interface Exchange {
   address: string;
   client: { writableLength: number };
   upstream: { destroy(error: Error): void };
-  /** Whether the last sweep found the instance lost. */
+  /** Whether the instance was already lost at the last sweep. A second such sweep ends the exchange. */
   isSuspect?: boolean;
 }
 
-/** As marathon-lb's `timeout connect`. */
+/** This equals marathon-lb's `timeout connect`. */
 const connectMs = 3_000;
 /** For how long other instances are preferred to one that refused a connection. */
 const avoidMs = 2_000;
@@ -58,7 +58,7 @@ export function connectToInstance(
   return socket.once('connect', cancel).once('close', cancel);
 }
 
-/** Runs every second, and ends what has been left waiting. */
+/** Runs every second. Closes idle connections and those to lost instances, and drops outdated entries. */
 export function sweep({ routes, turns, failedAt, exchanges, agents, context }: Balancer): void {
   // A lost node closes no connections. The data of a task that has ended may still be on its way to a slow client.
   for (const exchange of exchanges) {

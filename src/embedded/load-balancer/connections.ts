@@ -9,7 +9,10 @@ import { type Frontend, routeCall, type Target } from './frontends.ts';
 import { proxyRequest } from './http-proxy.ts';
 import { proxyConnection, proxyUpgrade } from './tcp-proxy.ts';
 
-/** Serves the connections of all ports. They outlive their port, as they do a reload of HAProxy. */
+/**
+ * Serves the client connections of all ports. A connection stays open when its port is closed, as during a reload of
+ * HAProxy.
+ */
 export interface Connections {
   accept(client: Socket): void;
   close(): void;

@@ -1,3 +1,4 @@
+/** Chooses the backend for an HTTP request by marathon-lb's rules, or the response if no app gets the request. */
 import { isIP } from 'node:net';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import type { ProxyReply } from '../../support/http-proxy.ts';
@@ -9,7 +10,7 @@ export type Frontend = 'service' | 'http' | 'https' | 'admin' | 'appId' | 'brows
 export interface Call {
   frontend: Frontend;
   port: number;
-  /** The header `Host`, and the path with its query. */
+  /** The value of the `Host` header. */
   host: string;
   path: string;
   appId: string | undefined;

@@ -10,12 +10,12 @@ export function readStickyCookie({ headers }: IncomingMessage, { backend }: Targ
   return backend.service.isSticky ? cookiePattern.exec(headers.cookie ?? '')?.[1] : undefined;
 }
 
-/** The headers for the app: `raw`, and after any that the client sent, those that marathon-lb adds. */
+/** Builds the headers for the app: those in `raw`, followed by those that marathon-lb adds. */
 export function buildRequestHeaders(raw: readonly string[], request: IncomingMessage, target: Target): string[] {
   const { suffix } = target;
   const headers = mapHeaders(raw, (name, value) => {
     if (name === 'host') return undefined;
-    // Apps compare these two with `Host`, against forged requests.
+    // Apps compare `Origin` and `Referer` with `Host` to detect forged requests, so all three must lack the suffix.
     return suffix && (name === 'origin' || name === 'referer') ? removeSuffix(value, suffix) : value;
   });
   headers.unshift('Host', target.host);
@@ -45,7 +45,10 @@ function removeSuffix(url: string, suffix: string): string {
   );
 }
 
-/** The app knows only its production name, so its redirects would lead there, and its cookies would be rejected. */
+/**
+ * Rewrites a response header to the browser's local host name. The app knows only its production name, so its redirects
+ * would lead there, and its cookies would be rejected.
+ */
 function keepBrowserLocal(name: string, value: string, suffix: string, { byHost }: Routes): string {
   if (name === 'set-cookie')
     return value.replace(/;\s*domain=[\w.-]+/i, (attribute) => attribute + suffix.replace(/:\d*$/, ''));

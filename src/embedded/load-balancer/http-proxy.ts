@@ -1,3 +1,4 @@
+/** Forwards an HTTP request to an instance of an app, and decides whether a failed request may be sent to another. */
 import { type ClientRequest, type IncomingMessage, type ServerResponse, request as startRequest } from 'node:http';
 import { systemCode } from '../../support/errors.ts';
 import {

@@ -10,7 +10,10 @@ import { buildRoutes } from './routes.ts';
 
 const sweepMs = 1_000;
 
-/** A node's load balancer, which serves apps as marathon-lb does by their labels. */
+/**
+ * Starts a node's load balancer, which stands in for marathon-lb: it follows Marathon's apps, and routes HTTP requests
+ * and TCP connections to their tasks according to the apps' HAPROXY_* labels.
+ */
 export const start: StartService = async (context) => {
   const balancer = createBalancer(JSON.parse(context.env[balancerVariable] ?? '') as BalancerSettings, context);
   const scope = createScope();

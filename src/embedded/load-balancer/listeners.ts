@@ -5,9 +5,14 @@ import type { Balancer } from './balancer.ts';
 
 /** The ports at the node's address, which come and go with the apps. */
 export interface Listeners {
-  /** Closes at once the ports that aren't wanted any more, and opens the others. Those that failed are tried again. */
+  /**
+   * Closes the ports that are no longer needed at once, and opens the missing ones, including those that failed before.
+   */
   update(): void;
-  /** Leaves these ports to the node's tasks. The agent knows them before it starts a task, and Marathon only later. */
+  /**
+   * Leaves these ports to the node's tasks. The agent reports them before it starts a task, whereas Marathon reports
+   * them later.
+   */
   yieldPorts(taskPorts: readonly number[]): void;
   listProblems(): string[];
   close(): Promise<void>;
@@ -78,7 +83,10 @@ function describeListenError(error: unknown): string {
   return systemCode(error) === 'EACCES' ? 'only root may open it' : messageOf(error);
 }
 
-/** As in marathon-lb, the port of an app without instances is closed. In HTTP mode, unhealthy ones get a 503 instead. */
+/**
+ * As in marathon-lb, the port of an app without healthy instances is closed. In HTTP mode, an app with only unhealthy
+ * tasks keeps its port, which responds with 503.
+ */
 function listWantedPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
   if (!settings.ports) return [];
   const served = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {

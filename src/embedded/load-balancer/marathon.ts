@@ -24,7 +24,10 @@ const eventTypes: readonly MarathonEventType[] = [
 /** After this time without a response, the next Marathon is tried. */
 const timeoutMs = { leader: 2_000, apps: 30_000 };
 const reconnectMs = 100;
-/** The least pause between two readings. After a slow one the pause is as long, so that Marathon has time for its work. */
+/**
+ * The minimum pause between two reads of the apps. After a slow read, the pause is as long as the read took, up to a
+ * second, so that Marathon has time for its own work.
+ */
 const pauseMs = 10;
 
 interface MarathonWatch {
@@ -49,7 +52,7 @@ export async function watchMarathon(watch: MarathonWatch): Promise<void> {
   }
 }
 
-/** Subscribes before the first reading, so that no change is missed. A reading that fails ends the subscription. */
+/** Subscribes before the first read of the apps, so that no change is missed. A failed read ends the subscription. */
 async function followEvents(watch: MarathonWatch, url: string, onRead: () => void): Promise<void> {
   const { network, clock } = watch.context;
   const { signal } = watch;
@@ -82,7 +85,7 @@ async function followEvents(watch: MarathonWatch, url: string, onRead: () => voi
       stream.destroy(error as Error);
     }
   });
-  // A Marathon that doesn't answer may be frozen with its node, and would never close its stream.
+  // A Marathon that doesn't respond may be paused with its node, and would never close its stream.
   const stopAsking = endWithLeader(stream, leader, () => findLeader().catch(() => undefined), clock);
   try {
     if (stream.statusCode !== 200) throw new Error(`/v2/events answered ${stream.statusCode}`);

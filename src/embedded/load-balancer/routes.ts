@@ -1,3 +1,4 @@
+/** Turns Marathon's apps and pods into the load balancer's routing table. All functions here are pure. */
 import { createHash } from 'node:crypto';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
@@ -5,6 +6,7 @@ import { balancerPorts } from '../../protocols/marathon-lb/addresses.ts';
 import { listServices, type Service } from '../../protocols/marathon-lb/services.ts';
 import type { BalancerSettings } from '../../protocols/marathon-lb/settings.ts';
 import { listLabelledPorts, planVips } from '../../protocols/vips.ts';
+import { groupBy, groupByEach } from '../../support/group-by.ts';
 import { readTasks, type TaskState, type Workloads } from './tasks.ts';
 
 export interface Instance {
@@ -12,17 +14,17 @@ export interface Instance {
   port: number;
   /** `host:port` */
   address: string;
-  /** The value of the sticky cookie that leads to it. */
+  /** The value of the sticky cookie that selects this instance. */
   cookie: string;
 }
 
 /** The instances that share the connections to a service or a VIP. */
 export interface Backend {
-  /** Stays the same when the routes change. */
+  /** Identifies the backend across changes of the routes. */
   key: string;
   /** The app's id, or the VIP's name. */
   name: string;
-  /** A VIP has none. */
+  /** The app's marathon-lb settings; undefined for a VIP. */
   service?: Service;
   instances: readonly Instance[];
   /** Whether any task runs, even an unhealthy one. */
@@ -34,16 +36,16 @@ export type ServiceBackend = Backend & { service: Service };
 export interface Routes {
   tasks: ReadonlyMap<string, TaskState>;
   byKey: ReadonlyMap<string, Backend>;
-  /** By service ports and the ports of VIPs. */
+  /** The backends by service port or VIP port. */
   byPort: ReadonlyMap<number, Backend>;
-  /** In the order in which their rules are tried. */
+  /** The backends of each virtual host, in the order in which their path rules are tried. */
   byHost: ReadonlyMap<string, readonly ServiceBackend[]>;
   byAppId: ReadonlyMap<string, ServiceBackend>;
   /** The addresses of instances whose open connections may go on. */
   liveAddresses: ReadonlySet<string>;
   /** The host ports of the tasks on this node. */
   taskPorts: readonly number[];
-  /** Whether the user runs an own marathon-lb, which then needs the ports. */
+  /** Whether the user has deployed their own marathon-lb, which then needs the ports. */
   isReplaced: boolean;
   problems: readonly string[];
 }
@@ -54,7 +56,7 @@ type TasksByOwner = ReadonlyMap<string, readonly TaskState[]>;
 /** @param before the routes until now, if there are any */
 export function buildRoutes(workloads: Workloads, settings: RouteSettings, before?: Routes): Routes {
   const tasks = readTasks(workloads, before?.tasks ?? new Map(), settings.reachesContainers);
-  const byOwner = groupBy([...tasks.values()], ({ owner }) => [owner]);
+  const byOwner = groupBy([...tasks.values()], ({ owner }) => owner);
   const services = workloads.apps
     .flatMap(listServices)
     .sort((a, b) => Number(a.appId > b.appId) - Number(a.appId < b.appId) || a.port - b.port)
@@ -63,7 +65,7 @@ export function buildRoutes(workloads: Workloads, settings: RouteSettings, befor
       return { key: `${appId}:${index}`, name: appId, service, ...listInstances([{ owner: appId, index }], byOwner) };
     });
   const withPorts = services.filter(({ service }) => service.opensPort && service.port > 0);
-  const sharing = groupBy(withPorts, ({ service }) => [service.port]);
+  const sharing = groupBy(withPorts, ({ service }) => service.port);
   const vips = settings.servesVips ? buildVipBackends(workloads, byOwner, [...sharing.keys()]) : [];
   const vipHosts = vips.flatMap(([port, backend]) => (port === balancerPorts.http ? [asVirtualHost(backend)] : []));
   const vipPorts = vips.filter(([port]) => port !== balancerPorts.http);
@@ -75,7 +77,7 @@ export function buildRoutes(workloads: Workloads, settings: RouteSettings, befor
     tasks,
     byKey: new Map(backends.map((backend) => [backend.key, backend])),
     byPort: new Map([...[...sharing].map(([port, [first]]): [number, Backend] => [port, first!]), ...vipPorts]),
-    byHost: groupBy(heaviestFirst, ({ service }) => service.virtualHosts),
+    byHost: groupByEach(heaviestFirst, ({ service }) => service.virtualHosts),
     // An app's lowest port comes last, and so stays in the map.
     byAppId: new Map(
       services.toReversed().flatMap((each) => (each.service.mode === 'http' ? [[each.name, each]] : [])),
@@ -126,15 +128,4 @@ function listInstances(
     return { host, port, address, cookie: createHash('sha1').update(address).digest('hex').slice(0, 10) };
   });
   return { instances: instances.sort((a, b) => (a.address < b.address ? -1 : 1)), hasTasks: all.length > 0 };
-}
-
-function groupBy<Key, Item>(items: readonly Item[], listKeys: (item: Item) => readonly Key[]): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items)
-    for (const key of listKeys(item)) {
-      const group = groups.get(key);
-      if (group) group.push(item);
-      else groups.set(key, [item]);
-    }
-  return groups;
 }

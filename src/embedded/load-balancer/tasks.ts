@@ -13,7 +13,7 @@ export interface TaskState {
   owner: string;
   phase: 'running' | 'unreachable' | 'killing';
   isHealthy: boolean;
-  /** Where it listens, by the position of the port in its definition. */
+  /** Where the task listens, in the order of the ports in its definition. */
   endpoints: readonly ({ host: string; port: number } | undefined)[];
 }
 
@@ -25,9 +25,9 @@ const phases: Readonly<Record<string, TaskState['phase']>> = {
 };
 
 /**
- * The tasks by their ids.
- * @param known the last result. A new leader of Marathon has no results of health checks yet, and during an upgrade the
- *   app's definition no longer tells the ports of the old tasks.
+ * Collects the tasks of all apps and pods, by their ids.
+ * @param known the previous result. It is needed because a new leader of Marathon has no results of health checks yet,
+ * and because during an upgrade the app's definition no longer describes the ports of the old tasks.
  */
 export function readTasks(
   { apps, pods }: Workloads,
@@ -57,8 +57,8 @@ function isHealthy(app: AppInfo, { healthCheckResults = [] }: Task, before: Task
 }
 
 /**
- * A container is called at its own address if possible. Its agent would accept the connection even when the container
- * refuses it, and so keep the balancer from trying another instance.
+ * The balancer connects to a container's own address if possible. The agent's forwarded port would accept a connection
+ * even when the container refuses it, and so keep the balancer from trying another instance.
  */
 function listEndpoints(app: AppInfo, task: Task, reachesContainers: boolean): TaskState['endpoints'] {
   const { host, ports = [], version = '' } = task;

@@ -30,7 +30,8 @@ export function recordName(asked: string): string {
 }
 
 /**
- * The answer to a question about our own domain. `random` is for shuffling. Source: what the real Mesos-DNS answers.
+ * Answers a question about the cluster's own domain. `random` shuffles the records. Source: recorded responses of the
+ * upstream Mesos-DNS.
  */
 export function answerQuestion({ name: asked, type }: Question, zone: Zone, random: () => number): Answer {
   const { config, records, serial } = zone;
@@ -100,7 +101,7 @@ export function answerQuestion({ name: asked, type }: Question, zone: Zone, rand
   if (answer.answers.length > 0 || type === types.SOA || type === types.NS || type === types.SRV) return answer;
   const exists = records.A.has(name) || records.AAAA.has(name) || records.SRV.has(name);
   if (!exists) answer.rcode = rcodes.nameError;
-  // For ANY it is already included, and the original repeats it.
+  // For ANY, the SOA record is already included, but upstream repeats it too.
   answer.authorities.push(soa());
   return answer;
 }

@@ -5,28 +5,36 @@ export interface Arguments {
   version: boolean;
 }
 
-/** Flags of Go's logging library that the real program accepts too; they have no effect here. */
+/** The upstream program also accepts these flags of Go's logging library. They have no effect here. */
 const ignoredValues = new Set(['v', 'stderrthreshold', 'vmodule', 'log_dir', 'log_backtrace_at']);
 const ignoredSwitches = new Set(['logtostderr', 'alsologtostderr', 'vv']);
 
 /** Parses flags like Go's flag package: `-name=value`, `-name value`, one dash or two. @throws ArgumentError */
 export function parseArguments(argv: readonly string[]): Arguments {
   const flags: Arguments = { config: 'config.json', version: false };
-  for (let i = 0; i < argv.length; i++) {
-    const argument = argv[i]!;
-    const match = /^--?([A-Za-z_]+)(?:=(.*))?$/s.exec(argument);
+  const remaining = [...argv];
+  while (remaining.length > 0) {
+    const match = /^--?([A-Za-z_]+)(?:=(.*))?$/s.exec(remaining.shift()!);
     // Go stops at the first argument that isn't a flag.
-    if (!match) return flags;
+    if (!match) break;
     const [, name = '', value] = match;
-    if (name === 'config') {
-      const path = value ?? argv[++i];
-      if (!path) throw new ArgumentError('flag needs an argument: -config');
-      flags.config = path;
-    } else if (name === 'version') flags.version = value !== 'false';
-    else if (name === 'v' && value === undefined && !/^\d+$/.test(argv[i + 1] ?? '')) continue;
-    else if (ignoredValues.has(name)) {
-      if (value === undefined) i++;
-    } else if (!ignoredSwitches.has(name)) throw new ArgumentError(`flag provided but not defined: -${name}`);
+    if (name === 'config') flags.config = readConfigPath(value ?? remaining.shift());
+    else if (name === 'version') flags.version = value !== 'false';
+    else skipIgnoredFlag(name, value, remaining);
   }
   return flags;
+}
+
+function readConfigPath(path: string | undefined): string {
+  if (!path) throw new ArgumentError('flag needs an argument: -config');
+  return path;
+}
+
+/** Removes the flag's value from `remaining` if the value is a separate argument. @throws ArgumentError */
+function skipIgnoredFlag(name: string, inlineValue: string | undefined, remaining: string[]): void {
+  if (ignoredSwitches.has(name)) return;
+  if (!ignoredValues.has(name)) throw new ArgumentError(`flag provided but not defined: -${name}`);
+  // The log level of `-v` is optional.
+  const takesNextArgument = name !== 'v' || /^\d+$/.test(remaining[0] ?? '');
+  if (inlineValue === undefined && takesNextArgument) remaining.shift();
 }

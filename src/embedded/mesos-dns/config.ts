@@ -1,3 +1,5 @@
+import { isObject } from '../../support/is-object.ts';
+
 export type IpSource = 'netinfo' | 'mesos' | 'docker' | 'host';
 
 export class ConfigError extends Error {}
@@ -84,27 +86,32 @@ export function parseConfig(text: string, file: string): MesosDnsConfig {
   return config;
 }
 
+/** Stores a setting in `config`, unless its value has the wrong type. @returns what is wrong with the value */
 function assign(config: MesosDnsConfig, name: keyof MesosDnsConfig, value: unknown): string | undefined {
-  const target = config as unknown as Record<string, unknown>;
-  const model = defaults[name];
-  if (name === 'ZoneResolvers') {
-    if (!isObject(value) || !Object.values(value).every(isTexts)) return 'must map zones to lists of resolvers';
-  } else if (name === 'MesosCredentials') {
-    if (!isObject(value)) return 'must be an object';
-    const entries = new Map(Object.entries(value).map(([key, text]) => [key.toLowerCase(), text]));
-    const [principal, secret] = [entries.get('principal') ?? '', entries.get('secret') ?? ''];
-    if (typeof principal !== 'string' || typeof secret !== 'string') return 'principal and secret must be strings';
-    config.MesosCredentials = { Principal: principal, Secret: secret };
-    return undefined;
-  } else if (Array.isArray(model)) {
-    if (!isTexts(value)) return 'must be a list of strings';
-  } else if (typeof model === 'number') {
-    if (!Number.isInteger(value)) return 'must be an integer';
-  } else if (typeof value !== typeof model) {
-    return typeof model === 'boolean' ? 'must be true or false' : 'must be a string';
-  }
-  target[name] = value;
+  if (name === 'MesosCredentials') return assignCredentials(config, value);
+  const typeError = findTypeError(name, value);
+  if (typeError === undefined) Object.assign(config, { [name]: value });
+  return typeError;
+}
+
+function assignCredentials(config: MesosDnsConfig, value: unknown): string | undefined {
+  if (!isObject(value)) return 'must be an object';
+  const entries = new Map(Object.entries(value).map(([key, text]) => [key.toLowerCase(), text]));
+  const [principal, secret] = [entries.get('principal') ?? '', entries.get('secret') ?? ''];
+  if (typeof principal !== 'string' || typeof secret !== 'string') return 'principal and secret must be strings';
+  config.MesosCredentials = { Principal: principal, Secret: secret };
   return undefined;
+}
+
+/** A setting must have the type of its default value. */
+function findTypeError(name: keyof MesosDnsConfig, value: unknown): string | undefined {
+  if (name === 'ZoneResolvers')
+    return isObject(value) && Object.values(value).every(isTexts) ? undefined : 'must map zones to lists of resolvers';
+  const defaultValue = defaults[name];
+  if (Array.isArray(defaultValue)) return isTexts(value) ? undefined : 'must be a list of strings';
+  if (typeof defaultValue === 'number') return Number.isInteger(value) ? undefined : 'must be an integer';
+  if (typeof defaultValue === 'boolean') return typeof value === 'boolean' ? undefined : 'must be true or false';
+  return typeof value === 'string' ? undefined : 'must be a string';
 }
 
 function validate(config: MesosDnsConfig): string[] {
@@ -168,10 +175,6 @@ function isHostPort(text: string): boolean {
 
 function withDot(name: string): string {
   return `${name.replace(/\.+$/, '')}.`;
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isTexts(value: unknown): value is string[] {

@@ -29,7 +29,7 @@ export interface DnsServer {
   close(): Promise<void>;
 }
 
-/** The resolvers for a name outside our domain; empty: the question is refused. */
+/** Selects the resolvers for a name outside the cluster's domain. Without any, the query gets REFUSED. */
 export function resolversFor(name: string, zone: Zone): Resolver[] {
   const { config } = zone;
   if (!config.ExternalOn) return [];
@@ -40,7 +40,7 @@ export function resolversFor(name: string, zone: Zone): Resolver[] {
   return list.map(parseResolver).filter((resolver) => resolver !== undefined);
 }
 
-/** The answer to a message in bytes; undefined: none. Never rejects. */
+/** Returns the encoded response to a DNS message, or undefined if it gets none. Never rejects. */
 export async function respond(
   message: Buffer,
   transport: Transport,
@@ -51,7 +51,7 @@ export async function respond(
   if (!('question' in query)) return encodeFailure(message, query.rcode);
   const zone = options.zone();
   const { config } = zone;
-  // Like the original, which reads the client's maximum size (EDNS0) from its own answer, where it never is.
+  // The client's maximum size (EDNS0) is ignored. Upstream looks for it in its own response, which never has it.
   const maxBytes = transport === 'udp' ? udpBytes : 0xffff;
   if (isWithin(query.question.name, config.Domain) || isExtraName(query.question.name, zone.extraNames))
     return encodeAnswer(query, answerQuestion(query.question, zone, options.random), maxBytes, config.SetTruncateBit);
@@ -72,7 +72,7 @@ function bare(query: Query, rcode: number): Buffer {
   return encodeAnswer(query, answer, udpBytes, false);
 }
 
-/** Like the original, closes connections that are idle for this long. */
+/** TCP connections that are idle for this long are closed, as upstream does. */
 const idleMs = 8000;
 const maxConnections = 512;
 

@@ -36,7 +36,10 @@ export function addExtraRecords(records: Records, sources: Sources): void {
   }
 }
 
-/** Every agent's node has a load balancer, which leaves the host ports of tasks to them. */
+/**
+ * Chooses the addresses for the load balancer's names. Every agent's node has a load balancer, but it doesn't listen on
+ * ports that the node's tasks use.
+ */
 export function findBalancerAddresses(
   tasks: readonly RunningTask[],
   records: Records,

@@ -1,3 +1,4 @@
+/** Forwards queries for names outside the cluster's domain to other resolvers. */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
@@ -24,7 +25,7 @@ export interface ForwarderOptions {
 }
 
 /**
- * Asks resolvers in their order, by the transport of the question.
+ * Forwards a query to the resolvers in their order, over the transport that the client used.
  * @returns undefined if none replies
  */
 export type Forwarder = (
@@ -37,8 +38,8 @@ export type Forwarder = (
 const maxQuestions = 256;
 
 /**
- * After this part of the timeout, the next resolver is asked too. Clients wait about as long as the whole timeout, so
- * they would never get an answer from behind a silent resolver.
+ * After this fraction of the timeout, the next resolver is queried too. Clients wait about as long as the whole
+ * timeout, so otherwise they would never get a response if the first resolver is unresponsive.
  */
 const nextAfter = 0.4;
 
@@ -46,8 +47,8 @@ const nextAfter = 0.4;
 const failureCodes = [2, 4, 5];
 
 /**
- * Equal questions share one reply. That also ends a forwarding loop: a question that comes back waits for itself, until
- * the timeout or another resolver's answer.
+ * Identical queries share one reply. This also ends a forwarding loop: a query that comes back waits for itself, until
+ * the timeout or another resolver's reply.
  */
 export function createForwarder(options: ForwarderOptions): Forwarder {
   const pending = new Map<string, Promise<Buffer | undefined>>();

@@ -30,7 +30,7 @@ interface EnumeratedTask {
 export interface Surroundings {
   /** `ip:port`; the leader first if it was found through ZooKeeper. */
   masters: readonly string[];
-  /** The addresses of a name; empty if there are none, or not yet. Not called for addresses. */
+  /** Returns the addresses of a host name, or none if it isn't resolved yet. It isn't called for IP addresses. */
   resolve(host: string): readonly string[];
   /** This machine's addresses, except loopback ones. */
   interfaces(): readonly string[];
@@ -42,14 +42,17 @@ interface Builder {
   records: Records;
   config: RecordConfig;
   mangle: Mangle;
-  /** `.mesos.`. */
+  /** The domain as the suffix of all names, such as `.mesos.`. */
   tail: string;
   add(type: RecordType, name: string, value: string, task?: EnumeratedTask): void;
   addAddress(name: string, ip: string, task?: EnumeratedTask): void;
   addressesOf(host: string): readonly string[];
 }
 
-/** The records for a cluster's state. Source: the naming pages of Mesos-DNS, and what the real one answered. */
+/**
+ * Generates the DNS records for a cluster's state. Source: the naming pages of Mesos-DNS, and recorded responses of the
+ * upstream server.
+ */
 export function generateRecords(state: MesosState, config: RecordConfig, surroundings: Surroundings): Records {
   const builder = createBuilder(config, surroundings);
   const agents = new Map<string, readonly string[]>();
@@ -153,7 +156,7 @@ function addTask(
   }
 }
 
-/** The addresses from the first source with addresses. */
+/** Returns the task's addresses from the first of the `IPSources` that has any. */
 function taskAddresses(task: Task, sources: readonly IpSource[], agentIps: readonly string[]): readonly string[] {
   for (const source of sources) {
     const addresses = source === 'host' ? agentIps : task.addresses[source].filter((ip) => isIP(ip));

@@ -33,7 +33,10 @@ export function createHostsFile(path: string, log: Logger): (records: Records) =
   };
 }
 
-/** Only the cluster's addresses, to which the agent adds the machine's if it needs them. */
+/**
+ * Like `createHostsFile`, but writes only the cluster's addresses. The agent adds the machine's entries if it uses the
+ * file.
+ */
 function createFallbackHosts(path: string, log: Logger): (records: Records) => void {
   let written: Records | undefined;
   return (records) => {

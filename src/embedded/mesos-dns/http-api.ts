@@ -6,7 +6,7 @@ import { recordName, splitTarget, type Zone } from './answer.ts';
 import type { RecordMap } from './generator.ts';
 import { resolversInUse } from './system-resolvers.ts';
 
-/** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and what the real one answered. */
+/** The HTTP API of Mesos-DNS. Source: its HTTP interface page, and recorded responses of the upstream server. */
 export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
   const { config } = zone();
   const enumeration = <T>(answer: () => T): T => {
@@ -64,7 +64,7 @@ export function createHttpApi(zone: () => Zone, log: Logger): HttpServer {
   });
 }
 
-/** The whole configuration, in the order of the original, but without the password. */
+/** Returns the whole configuration, with its keys in upstream's order, but without the password. */
 function shownConfig(zone: Zone): Record<string, unknown> {
   const { config, serial } = zone;
   const shown: Record<string, unknown> = {};

@@ -7,6 +7,7 @@ import { followMasters, masterAddress, parseZkUrl } from '../../protocols/mesos/
 import { readTaskNames } from '../../protocols/mesos/task-names.ts';
 import { readSettings } from '../../protocols/server-settings.ts';
 import { createZooKeeperClient } from '../../protocols/zookeeper/client.ts';
+import { type Backoff, createBackoff } from '../../support/backoff.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { coalesce } from '../../support/coalesce.ts';
 import { messageOf } from '../../support/errors.ts';
@@ -35,16 +36,20 @@ import { listRunningTasks } from './running-tasks.ts';
 import type { MesosState } from './state.ts';
 
 const sessionTimeoutMs = 10_000;
-// Until there are records: a newly elected master needs a moment before it can return its state.
+// The first read of the state is retried quickly, since a newly elected master needs a moment before it can return its
+// state.
 const firstRetryMs = 20;
-/** After each change, it rests so many times as long as it worked, and at least for a moment: many tasks may start at once. */
+/**
+ * After processing a state, the server pauses for this multiple of the time that took, and at least for a moment. This
+ * limits its CPU use when many tasks start at once.
+ */
 const restFactor = 20;
 const leastRestMs = 200;
 
 /**
- * The embedded Mesos-DNS. It only starts to answer when it has read a leading master's state. Then it reads that again
- * when it changes, from real masters every `refreshSeconds`, and whenever another master leads. It keeps the old records
- * while that fails.
+ * Starts the embedded Mesos-DNS, which generates DNS records from the leading master's state. It only listens once it
+ * has read that state. It reads the state again whenever another master leads, and also when the state changes
+ * (embedded masters) or every `refreshSeconds` (upstream masters). While reading fails, the old records are served.
  */
 export const start: StartService = async (context) => {
   const { version, config: file } = parseArguments(context.argv);
@@ -71,21 +76,24 @@ interface Server {
   readonly load: LoadState;
   readonly hosts: HostCache;
   readonly writeHosts: (records: Records) => void;
-  /** Reads the state again; calls during a read cause one more. */
+  /** Reads the state again. Calls during a read cause one more read. */
   readonly update: () => void;
   /** The current records; undefined until a master's state was read. */
   zone: Zone | undefined;
-  /** `ip:port`, the leader's first. */
+  /** The masters as `ip:port`, with the leader first. */
   masters: readonly string[];
   /** Whether ZooKeeper says that nobody leads. */
   leaderless: boolean;
   /** The state and the masters from which the records were generated. */
   made: { state: MesosState; masters: string } | undefined;
-  /** Whether the records depend on something else that has changed. */
+  /** Whether the address of a host name has changed since the records were generated. */
   stale: boolean;
+  /** Whether the DNS and HTTP servers were started. */
   serving: boolean;
+  /** Whether the last attempt to read the state failed. Only changes of this are logged. */
   failing: boolean;
-  retryMs: number;
+  /** The delays between attempts to read the first state. */
+  readonly backoff: Backoff;
   cancelNext: Cancel;
   cancelDetection: Cancel;
   abortLoad: AbortController;
@@ -120,7 +128,7 @@ function run(context: ServiceContext, config: MesosDnsConfig): RunningService {
     stale: false,
     serving: false,
     failing: false,
-    retryMs: firstRetryMs,
+    backoff: createBackoff({ firstMs: firstRetryMs, maxMs: Math.min(config.RefreshSeconds * 1000, 1000) }),
     cancelNext: () => {},
     cancelDetection: () => {},
     abortLoad: new AbortController(),
@@ -165,7 +173,7 @@ function follow(server: Server): void {
       server.masters = server.leaderless ? config.Masters : inOrder(masters.map(addressOf), config.Masters);
       limitDetection(server);
       if (leader && leaderChanged) log.info('another master leads', { leader });
-      server.retryMs = firstRetryMs;
+      server.backoff.reset();
       if (server.leaderless) server.abortLoad.abort();
       else updateNow(server);
     },
@@ -174,7 +182,7 @@ function follow(server: Server): void {
   limitDetection(server);
 }
 
-/** Like the original, exits after a time without a leader. */
+/** Restarts the timer by which the service exits after `ZkDetectionTimeout` without a leader, as upstream does. */
 function limitDetection(server: Server): void {
   const { context, config, lifecycle } = server;
   const seconds = config.ZkDetectionTimeout;
@@ -185,15 +193,15 @@ function limitDetection(server: Server): void {
   );
 }
 
-/** Reads the state without waiting for a change, or for the answer of a former leader. */
+/** Reads the state at once, and aborts a request that waits for a change or for a former leader. */
 function updateNow(server: Server): void {
   server.abortLoad.abort();
   server.update();
 }
 
-/** Reads the state; after the first success, starts to answer. */
+/** Reads the state, and starts the servers after the first success. */
 async function refresh(server: Server): Promise<void> {
-  const { context, config, scope, lifecycle } = server;
+  const { context, scope, lifecycle } = server;
   const { clock, log } = context;
   if (scope.closed) return;
   server.cancelNext();
@@ -207,10 +215,9 @@ async function refresh(server: Server): Promise<void> {
     if (!server.failing)
       log.warn('no master could be read', { masters: server.masters.join(), error: messageOf(error) });
     server.failing = true;
-    // Later, the next periodic refresh is soon enough.
+    // Once there are records, the next periodic refresh is soon enough.
     if (server.zone || server.leaderless) return;
-    server.cancelNext = clock.after(server.retryMs, server.update);
-    server.retryMs = Math.min(server.retryMs * 2, config.RefreshSeconds * 1000, 1000);
+    server.cancelNext = clock.after(server.backoff.next(), server.update);
     return;
   }
   if (server.serving || !server.zone || scope.closed) return;
@@ -251,7 +258,7 @@ function generate(server: Server, state: MesosState, masters: string): void {
   context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
 }
 
-/** Looks for changes of what the records contain besides the masters' state. */
+/** Refreshes what doesn't come from the masters' state: resolved host names, the zone's serial and the hosts file. */
 function refreshHosts({ context, hosts, zone, writeHosts }: Server): void {
   hosts.refresh();
   if (!zone) return;

@@ -8,18 +8,18 @@ import { joinHostPort } from './generator.ts';
 import { type MesosState, parsePid, parseState } from './state.ts';
 
 interface LoadedState {
-  /** The same object for identical answers, so most reloads end after one comparison. */
+  /** Identical responses give the same object, so most reloads end after one comparison. */
   state: MesosState;
-  /** When the answer had arrived, by the monotonic clock. */
+  /** When the response arrived, by the monotonic clock. */
   answeredAt: number;
-  /** Whether its master can wait for a change. */
+  /** Whether the master supports long polling: it can delay its response until the state changes. */
   canWait: boolean;
 }
 
 /**
- * Reads `/master/state` of the leading master, trying `masters` (`ip:port`) in order until one answers.
- * @param wait whether a master that can do so should only answer when its state isn't the last one any more
- * @throws if no master answers, or the signal aborts
+ * Reads `/master/state` of the leading master, trying `masters` (`ip:port`) in order until one responds.
+ * @param wait whether a master that supports long polling should respond only when its state has changed
+ * @throws if no master responds, or the signal aborts
  */
 export type LoadState = (masters: readonly string[], wait: boolean, signal: AbortSignal) => Promise<LoadedState>;
 
@@ -38,7 +38,7 @@ export function createStateLoader(
   let tag: string | undefined;
 
   const fetchFrom = async (address: string, wait: boolean, signal: AbortSignal): Promise<LoadedState> => {
-    // A master that is paused in the middle of its answer must not stop all reloads.
+    // A master that is paused in the middle of its response must not stop all reloads.
     const abort = new AbortController();
     const known = wait ? tag : undefined;
     const seconds = config.StateTimeoutSeconds + (known === undefined ? 0 : longestWaitMs / 1000);

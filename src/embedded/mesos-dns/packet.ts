@@ -2,8 +2,9 @@ import { isIPv4 } from 'node:net';
 import dnsPacket from 'dns-packet';
 
 /**
- * DNS messages. dns-packet parses requests; answers are written here, since dns-packet doesn't compress names, which
- * would change how much fits into 512 bytes. Source: RFC 1035, section 4.
+ * Parses DNS queries and encodes responses. The dns-packet library only validates queries. Responses are written here,
+ * since dns-packet doesn't compress names, which would change how much fits into 512 bytes. Source: RFC 1035, section
+ * 4.
  */
 
 export const types = { A: 1, NS: 2, SOA: 6, AAAA: 28, SRV: 33, ANY: 255 } as const;
@@ -22,7 +23,7 @@ export interface Query {
   flags: number;
   question: Question;
   labels: string[];
-  /** The question's bytes, which the answer repeats. */
+  /** The question's bytes, which the response repeats. */
   questionBytes: Buffer;
 }
 
@@ -44,7 +45,7 @@ export type ResourceRecord = { name: string; ttl: number } & (
 
 export interface Answer {
   rcode: number;
-  /** Whether it is for a name in our own zone. */
+  /** Whether the response is for a name in this server's own zone. */
   authoritative: boolean;
   recursionAvailable: boolean;
   answers: ResourceRecord[];
@@ -62,7 +63,7 @@ const flagBits = {
   checkingDisabled: 0x0010,
 };
 
-/** Parses a query; returns an rcode to answer an invalid one, or undefined for bytes that get no answer. */
+/** Parses a query. Returns only an error code for an invalid query, and undefined for bytes that get no response. */
 export function readQuery(message: Buffer): Query | { rcode: number } | undefined {
   if (message.length < 12) return undefined;
   const flags = message.readUInt16BE(2);
@@ -100,7 +101,7 @@ function readQuestion(message: Buffer): { labels: string[]; end: number } | unde
   return undefined;
 }
 
-/** An answer with only a header, for an invalid query. */
+/** Encodes the response to an invalid query, which has only a header. */
 export function encodeFailure(message: Buffer, rcode: number): Buffer {
   const reply = Buffer.alloc(12);
   message.copy(reply, 0, 0, 2);
@@ -108,18 +109,18 @@ export function encodeFailure(message: Buffer, rcode: number): Buffer {
   return reply;
 }
 
-/** The query's flags that an answer repeats. The question is answered whatever the opcode is. */
+/** Returns the query's flags that a response repeats. The question is answered whatever the opcode is. */
 function echoed(flags: number): number {
   const opcode = flags & flagBits.opcode;
   return opcode === 0 ? flags & (flagBits.recursionDesired | flagBits.checkingDisabled) : opcode;
 }
 
-/** The longest answer that the original sends over UDP. */
+/** The longest response that upstream sends over UDP. */
 export const udpBytes = 512;
 
 /**
- * Encodes an answer. If it is longer than `maxBytes`, additional records are dropped first, then answers from the end;
- * a truncated answer is at least a byte shorter than the limit. Source: truncate() in resolver.go of Mesos-DNS.
+ * Encodes a response. If it is longer than `maxBytes`, additional records are dropped first, then answers from the end.
+ * A truncated response is at least a byte shorter than the limit. Source: truncate() in resolver.go of Mesos-DNS.
  * @param markTruncated whether to tell the client that something is missing
  */
 export function encodeAnswer(query: Query, answer: Answer, maxBytes: number, markTruncated: boolean): Buffer {
@@ -187,7 +188,7 @@ function createWriter(query: Query) {
     while (rest !== '') {
       const offset = places.get(rest);
       if (offset !== undefined && compress) return u16(0xc000 | offset);
-      // Pointers can't reach any further.
+      // A compression pointer has 14 bits, so it can't refer to later offsets.
       if (offset === undefined && at < 0x4000) places.set(rest, at);
       const dot = rest.indexOf('.');
       const label = Buffer.from(dot < 0 ? rest : rest.slice(0, dot));
@@ -233,7 +234,7 @@ function createWriter(query: Query) {
     }
 
   return {
-    /** false if the record can't be written, because its name is invalid in DNS. */
+    /** Appends a record. Returns false, and appends nothing, if one of its names is invalid in DNS. */
     record(record: ResourceRecord): boolean {
       const start = at;
       try {
@@ -265,9 +266,9 @@ function packAddress(text: string): Buffer {
 
 /** Converts an IPv6 address in any textual form to 16 bytes. */
 function packIPv6(text: string): Buffer {
-  const plain = text.replace(/%.*$/, '').replace(/:(\d+)\.(\d+)\.(\d+)\.(\d+)$/, (_, a, b, c, d) => {
-    const group = (high: string, low: string) => ((Number(high) << 8) | Number(low)).toString(16);
-    return `:${group(a, b)}:${group(c, d)}`;
+  const plain = text.replace(/%.*$/, '').replace(/:(\d+)\.(\d+)\.(\d+)\.(\d+)$/, (_, ...octets: string[]) => {
+    const group = (i: number) => ((Number(octets[i]) << 8) | Number(octets[i + 1])).toString(16);
+    return `:${group(0)}:${group(2)}`;
   });
   const [head = '', tail] = plain.split('::');
   const groups = (part: string) => (part === '' ? [] : part.split(':'));

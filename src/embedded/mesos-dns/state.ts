@@ -1,3 +1,5 @@
+import { isObject } from '../../support/is-object.ts';
+
 /** The fields of a master's `/state` that Mesos-DNS needs. */
 export interface MesosState {
   /** `master@ip:port`. */
@@ -8,10 +10,10 @@ export interface MesosState {
 
 export interface Framework {
   name: string;
-  /** '' for HTTP schedulers. */
+  /** The pid is empty for HTTP schedulers. */
   pid: string;
   hostname: string;
-  /** Those in TASK_RUNNING. */
+  /** Only the tasks in TASK_RUNNING. */
   tasks: Task[];
 }
 
@@ -19,14 +21,14 @@ export interface Task {
   id: string;
   name: string;
   agentId: string;
-  /** From its resources. */
+  /** The ports in the task's resources. */
   ports: string[];
-  /** Undefined if it has none, or one without a name, which is the same. */
+  /** Undefined if the task has no discovery info, or one without a name. */
   discovery: Discovery | undefined;
   /** The addresses from each source, by the task's latest TASK_RUNNING status. */
   addresses: Record<'netinfo' | 'mesos' | 'docker', string[]>;
   portMappings: { hostPort: number; containerPort: number }[];
-  /** False while it has a Mesos health check that it hasn't passed. */
+  /** False while the task has a Mesos health check that it hasn't passed. */
   isHealthy: boolean;
 }
 
@@ -122,7 +124,7 @@ function text(value: unknown): string {
 }
 
 function object(value: unknown): Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Json) : {};
+  return isObject(value) ? value : {};
 }
 
 function list(value: unknown): Json[] {

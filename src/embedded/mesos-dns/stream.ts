@@ -6,7 +6,7 @@ export function frameMessage(message: Buffer): Buffer {
   return framed;
 }
 
-/** Splits bytes, in pieces of any size, into messages; stores at most one incomplete message of 64 KiB. */
+/** Splits chunks of any size into messages. At most one incomplete message of 64 KiB is buffered. */
 export function createStreamSplitter(onMessage: (message: Buffer) => void): (chunk: Buffer) => void {
   let pending: Buffer = Buffer.alloc(0);
   return (chunk) => {

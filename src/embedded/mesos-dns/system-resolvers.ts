@@ -18,7 +18,7 @@ export function resolversInUse(zone: Zone): string[] {
 /** The nameservers of a resolv.conf, without the cluster's own, which would send queries back. */
 export function systemResolvers(resolvConf: string, zone: Zone, interfaces: () => Interfaces): string[] {
   const listed = nameserversIn(resolvConf).filter((address) => isIP(address) !== 0);
-  // Without any, programs ask the local machine. Source: resolv.conf(5).
+  // Without a nameserver, programs query the local machine. Source: resolv.conf(5).
   const all = listed.length > 0 ? listed.map((address) => withZoneName(address, interfaces)) : ['127.0.0.1'];
   const own = clusterServers(zone, interfaces);
   return [...new Set(all)].filter((address) => !own.includes(address));
@@ -33,7 +33,10 @@ function withZoneName(address: string, interfaces: () => Interfaces): string {
   return name === undefined ? address : `${ip}%${name}`;
 }
 
-/** Where a Mesos-DNS of this cluster listens on port 53, the only one that resolv.conf can name: each node has one. */
+/**
+ * Lists the addresses of this cluster's Mesos-DNS servers, of which each node has one. They only matter on port 53,
+ * since resolv.conf can't name another port.
+ */
 function clusterServers({ config, records }: Zone, interfaces: () => Interfaces): string[] {
   if (config.Port !== 53) return [];
   const nodes = ['master', 'slave'].flatMap((name) => [...(records.A.get(`${name}.${config.Domain}.`) ?? [])]);

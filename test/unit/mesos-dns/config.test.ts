@@ -63,11 +63,11 @@ describe('config.json', () => {
     expect(() => parse(settings)).toThrow(message);
   });
 
-  it('names all mistakes at once', () => {
+  it('reports all validation errors at once', () => {
     expect(() => parse({ ttl: 'x', port: -1 })).toThrow(/ttl.*Masters.*Port/);
   });
 
-  it('is refused when it is no JSON object', () => {
+  it('is rejected if it is not a JSON object', () => {
     expect(() => parseConfig('{', '/c.json')).toThrow('/c.json is not JSON');
     expect(() => parseConfig('[]', '/c.json')).toThrow('JSON object');
   });
@@ -97,7 +97,7 @@ describe('arguments', () => {
     expect(parseArguments(argv).config).toBe(config);
   });
 
-  it('that are unknown are refused', () => {
+  it('are rejected if they are unknown', () => {
     expect(() => parseArguments(['-nonsense'])).toThrow('flag provided but not defined: -nonsense');
     expect(() => parseArguments(['-config'])).toThrow('needs an argument');
   });

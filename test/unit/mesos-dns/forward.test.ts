@@ -53,7 +53,7 @@ const ask = async (message: Buffer, ...resolvers: Resolver[]) => {
   return reply && dnsPacket.decode(reply);
 };
 
-it('gets past a silent resolver before clients give up', async () => {
+it('skips an unresponsive resolver before clients time out', async () => {
   const [silent, second] = [await resolver(), await resolver()];
   const asking = ask(question(1), silent, second);
   clock.advance(2000);

@@ -46,7 +46,7 @@ function recordsOf(
 const h = (i: number) => hashTaskId(`t.${i}`);
 
 describe('records of masters', () => {
-  it('name the leader, all masters, and each by its place', () => {
+  it('name the leader, all masters, and each master by its position', () => {
     const { a, srv } = recordsOf(stateOf([]), {}, { masters: ['10.0.0.1:5050', '10.0.0.2:5050'] });
     expect(a('leader.mesos.')).toEqual(['10.0.0.1']);
     expect(srv('_leader._tcp.mesos.')).toEqual(['leader.mesos.:5050']);

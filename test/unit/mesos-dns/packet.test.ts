@@ -43,7 +43,7 @@ async function ask(
 const many = Array.from({ length: 300 }, (_, i) => `10.0.${i >> 8}.${i & 255}`);
 
 describe('answers', () => {
-  it('read back by another implementation, names compressed', async () => {
+  it('have compressed names, and can be parsed by another implementation', async () => {
     const zone = zoneOf({
       A: { 'web.marathon.mesos.': ['10.0.0.1'] },
       AAAA: { 'web.marathon.mesos.': ['fd00::a:1'] },
@@ -179,7 +179,7 @@ describe('malformed messages', () => {
 });
 
 describe('messages over TCP', () => {
-  it('are split correctly whatever the pieces', () => {
+  it('are split correctly whatever the size of the chunks', () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)));
     fc.assert(
       fc.property(messages, fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1 }), (sent, cuts) => {
