@@ -1,5 +1,5 @@
 // npm run check: format, lint, types, import rules, unused exports, command lines in hints, and generated files.
-// npm run check:changed: the first four, for what differs from the last commit.
+// npm run check:changed: format, lint, types and import rules, for what differs from the last commit.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { root, runSteps } from './steps.mjs';
@@ -7,11 +7,15 @@ import { root, runSteps } from './steps.mjs';
 // Each further checker repeats much of the others' work, and the other checks use the remaining cores.
 const typesOf = (folder, name) =>
   `tsc -p ${folder} --checkers 1 --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
-const types = `${typesOf('.', 'types')} && ${typesOf('src/console', 'console-types')}`;
+const types = `${typesOf('tsconfig.source.json', 'source-types')} && ${typesOf('src/console', 'console-types')}`;
+
+// Programs of earlier releases are compiled against the declarations that the package would publish.
+const declarations = 'tsc -p tsconfig.types.json --checkers 1 --noCheck --outDir .tmp/declarations';
 
 export const checks = {
   lint: 'biome check .',
   types,
+  'public declarations': `${declarations} && ${typesOf('test/released', 'released-types')}`,
   imports: 'depcruise src --output-type err',
   'unused exports': 'knip --include files,exports,types',
   'command lines': 'node scripts/check-command-lines.mjs',

@@ -10,7 +10,7 @@ Generated from the table of commands by \`npm run generate\`; \`devcluster help 
 
 Progress goes to stderr, results to stdout. With \`--json\` stdout is one JSON document, or one line per event of a stream;
 errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal there are no questions.
-[scripting.md](scripting.md) lists the JSON fields.
+[scripting.md](scripting.md) lists the JSON fields, and [errors.md](reference/errors.md) explains each error code.
 
 | exit code | means |
 | --- | --- |
@@ -23,6 +23,7 @@ errors are \`{"error":{"code","message","hint","details"}}\`. Without a terminal
 | 6 | conflict: a name, a port, a lock, a running deployment |
 | 7 | a deployment failed or timed out |
 | 130 | interrupted |
+| 141 | the reader of \`job run\`'s output went away |
 
 ## Options of all commands
 

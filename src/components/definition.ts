@@ -1,3 +1,4 @@
+import type { ErrorCode } from '../support/errors.ts';
 import type { ComponentContext } from './context.ts';
 import type { NodeSite, Probe, ServicePlan } from './types.ts';
 
@@ -35,7 +36,7 @@ export type Figures = Readonly<Record<string, number | null>>;
 
 /** A known failure of a real program, with its remedy. */
 export interface Sign {
-  code: string;
+  code: ErrorCode;
   /** Matches its log, or the reason why it ended. */
   text: RegExp;
   hint: string;

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { components, portNames } from '../protocols/components.ts';
+import { components, type PortName, portNames, standardPorts } from '../protocols/components.ts';
 import { parseFieldPath } from '../protocols/marathon/field-path.ts';
 import { attributeFault } from '../protocols/mesos/attributes.ts';
 import { nodeNamePattern } from './names.ts';
@@ -39,7 +39,7 @@ const node = z.strictObject({
   control: z.optional(
     doc(
       z.boolean(),
-      'Whether it carries ZooKeeper, a Mesos master, Marathon and a console. If any node sets it, only those with `true` do.',
+      'Whether the node also runs ZooKeeper, a Mesos master, Marathon and a console. If any node sets it, only those with `true` do. Default: the first one, three or five nodes, whichever is the most that the cluster has',
     ),
   ),
   cpus: z.optional(doc(positive(), 'CPUs that its agent offers', nodeDefaults.cpus)),
@@ -55,7 +55,7 @@ const node = z.strictObject({
   ports: z.optional(
     doc(
       count().check(z.lte(1000, 'must be at most 1000')),
-      'How many task ports its agent offers. Where Docker has to publish each of them, 10 unless set',
+      'How many task ports its agent offers. Where Docker has to publish each port, as on a Mac, the default is 10',
       nodeDefaults.ports,
     ),
   ),
@@ -72,7 +72,7 @@ const componentSettings = () =>
     flags: z.optional(
       doc(
         z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
-        "The program's own flags, over those that devcluster sets; null leaves one of these out",
+        'Command-line flags for the program. They override those that devcluster sets, and null removes one of those',
       ),
     ),
   });
@@ -87,20 +87,48 @@ const fieldPath = () =>
     .check(z.refine((text) => parseFieldPath(text), 'must be a path, such as env.COLOR or fetch[uri=file:///a.tgz]'));
 
 const patch = z.strictObject({
-  app: doc(z.union([appPattern(), z.array(appPattern())]), 'An id, in which * stands for any characters, or a list'),
+  app: doc(
+    z.union([appPattern(), z.array(appPattern())]),
+    'The id of the apps to patch, or a list of ids. In an id, * stands for any characters',
+  ),
   set: z.optional(doc(z.record(fieldPath(), z.unknown()), 'New values by path, such as env.LOG_LEVEL: debug')),
-  remove: z.optional(doc(z.array(fieldPath()), 'Paths of fields and items, such as constraints[hostname:UNIQUE]')),
+  remove: z.optional(
+    doc(z.array(fieldPath()), 'Paths of the fields and items to remove, such as constraints[hostname:UNIQUE]'),
+  ),
 });
+
+const portDescriptions: Record<PortName, string> = {
+  zookeeper: "ZooKeeper's port for clients",
+  'zookeeper-peer': "The port on which ZooKeeper's servers replicate their data",
+  'zookeeper-election': "The port on which ZooKeeper's servers elect their leader",
+  'mesos-master': "The Mesos masters' HTTP port",
+  'mesos-agent': "The Mesos agents' HTTP port",
+  marathon: "Marathon's HTTP port",
+  dns: 'The port on which Mesos-DNS answers DNS queries',
+  'mesos-dns-http': "The port of Mesos-DNS' HTTP API",
+  console: "The console's port",
+  'console-apps': 'The port on which the console serves apps under names that end in .localhost',
+  'load-balancer': "The port of the load balancer's own API",
+  'load-balancer-apps': 'The port on which the load balancer serves virtual hosts under names that end in .localhost',
+};
+
+const fixedPort = (name: PortName) =>
+  doc(port(), `${portDescriptions[name]}. Default: ${standardPorts[name]}, if it is free`);
+
+const secretSource = z.union([
+  z.strictObject({ file: doc(z.string(), "The file that holds the secret's value, relative to devcluster.yml") }),
+  z.strictObject({ env: doc(z.string(), "The environment variable that holds the secret's value") }),
+]);
 
 const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),
-  ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(port())]))),
+  ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(fixedPort(name))]))),
   'network.fixedPorts': z.array(port()),
   'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
   apps: z.array(z.string()),
   patches: z.array(patch),
   catalog: z.array(z.string().check(z.minLength(1, 'must name an entry of the catalog'))),
-  secrets: z.record(key(), z.union([z.strictObject({ file: z.string() }), z.strictObject({ env: z.string() })])),
+  secrets: z.record(key(), secretSource),
 };
 
 function schemaOf(path: SettingPath, setting: Kind): z.ZodMiniType {
@@ -146,7 +174,7 @@ for (const [name, description] of Object.entries(sections))
   leaves[name] = z.optional(doc(z.strictObject(leaves[name] as z.core.$ZodShape), description));
 
 export const configSchema = z.strictObject({
-  $schema: z.optional(doc(z.string(), 'For editors')),
+  $schema: z.optional(doc(z.string(), "The address of this file's JSON schema, for editors")),
   version: z.optional(doc(z.literal(1), 'Version of this format')),
   ...leaves,
 });

@@ -1,6 +1,6 @@
 import { defaultBudgets } from '../protocols/budgets.ts';
 import { components } from '../protocols/components.ts';
-import { adaptCommands } from '../support/command-lines.ts';
+import { verbatim } from '../support/command-lines.ts';
 import { clusterNamePattern, clusterNameRule, registryPattern, registryRule } from './names.ts';
 import { imageSetNames, type RawConfig } from './types.ts';
 
@@ -43,7 +43,7 @@ export type Setting<Value = unknown> = (
 export const sections = {
   images: 'Where the images of the upstream programs come from',
   network: 'Addresses and names',
-  timeouts: 'Timeouts',
+  timeouts: 'How long commands wait',
   budgets: "Limits for the disk space that tasks use on devcluster's own agents; persistent volumes in use don't count",
 } as const;
 
@@ -73,7 +73,7 @@ export const settings = {
     kind: 'choice',
     choices: ['auto', 'docker', 'process'],
     default: 'auto',
-    description: 'Where services run',
+    description: 'Whether nodes are Docker containers or local processes. Default: Docker if it is running',
     variable: 'DEVCLUSTER_RUNTIME',
     flag: {
       flags: '--runtime <runtime>',
@@ -86,7 +86,8 @@ export const settings = {
     kind: 'choice',
     choices: ['auto', 'mesos', 'embedded'],
     default: 'auto',
-    description: 'Server implementation: embedded, or mesos for the upstream programs',
+    description:
+      "Whether the servers are devcluster's own (embedded) or the upstream programs (mesos). Default: mesos if its images are pulled",
     variable: 'DEVCLUSTER_ENGINE',
     flag: {
       flags: '--engine <engine>',
@@ -120,7 +121,7 @@ export const settings = {
     flag: { flags: '--nodes <n>', summary: 'number of nodes; default: 3', commands: ['up', 'run', 'init'] },
     isKept: true,
   },
-  components: { kind: 'structure', description: 'What differs for a component on all nodes' },
+  components: { kind: 'structure', description: 'Settings for a component on all nodes, such as its image or flags' },
   only: {
     kind: 'choices',
     choices: components,
@@ -146,7 +147,7 @@ export const settings = {
     kind: 'text',
     pattern: registryPattern,
     rule: registryRule,
-    description: "A registry that has the same images, put before each of the set's references",
+    description: "A registry that mirrors the set's images. Its name is put before each image's name",
     variable: 'DEVCLUSTER_REGISTRY',
     flag: { flags: '--registry <registry>', summary: 'a registry that mirrors them', commands: ['images'] },
     isKept: true,
@@ -157,7 +158,7 @@ export const settings = {
     rule: "an image, 'auto' or 'none'",
     default: 'auto',
     description:
-      "An image whose /usr/local/bin/docker, a static program, is the docker command of upstream agents; 'none': their own image's. 'auto' takes docker:28-cli where the set's Mesos has none that current Docker versions accept",
+      "The image from which upstream agents get their docker command, a static /usr/local/bin/docker. With 'none' they use their own. 'auto' chooses docker:28-cli if their own is too old for current Docker versions",
   },
   'network.addresses': {
     kind: 'choice',
@@ -179,7 +180,8 @@ export const settings = {
   'network.resolvers': {
     kind: 'addresses',
     default: [],
-    description: "Where Mesos-DNS sends other names. Default: the system's resolvers",
+    description:
+      "The IPv4 addresses of the DNS servers to which Mesos-DNS forwards other names. Default: the system's resolvers",
   },
   'network.fixedPorts': {
     kind: 'structure',
@@ -198,8 +200,8 @@ export const settings = {
   'network.credentials': {
     kind: 'boolean',
     default: false,
-    description: adaptCommands(
-      'Whether clients need a user and a password, which devcluster makes and `devcluster env` prints; for local processes',
+    description: verbatim(
+      'Whether clients need a user and a password, which `devcluster env` prints. This works only with local processes',
     ),
   },
   'network.pages': {
@@ -207,19 +209,22 @@ export const settings = {
     pattern: /^https?:\/\/[^/\s]+$/,
     rule: 'an origin like https://dashboard.example.com, without a path',
     default: [],
-    description:
-      "Web pages, by their origins, that may read Mesos' state and its tasks' output by JSONP besides Mesos' own",
+    description: "The origins of further web pages that may read Mesos' state and its tasks' output by JSONP",
   },
   'network.share': {
     kind: 'boolean',
     description:
       "Whether everybody who reaches the cluster's ports may use it, and thereby run commands as you. Default: only if `publish` is set to an address that others reach",
   },
-  'network.subnet': { kind: 'subnet', description: "Subnet of the cluster's network" },
-  'network.publish': { kind: 'address', description: 'Address to listen on instead of loopback ones' },
+  'network.subnet': {
+    kind: 'subnet',
+    description: "The subnet of the cluster's network, such as 10.77.0.0/24. Default: a free one",
+  },
+  'network.publish': { kind: 'address', description: 'The IPv4 address to listen on. Default: loopback addresses' },
   ports: {
     kind: 'structure',
-    description: 'Fixed ports; one that is taken is an error. Default: the standard ones, shifted when one is taken',
+    description:
+      'Port numbers for the services. A configured port that is taken is an error. Default: the standard ones, shifted when one is taken',
   },
   apps: { kind: 'structure', default: [], description: 'Files or folders with app definitions that `up` deploys' },
   patches: {
@@ -230,7 +235,7 @@ export const settings = {
     kind: 'structure',
     default: [],
     description:
-      'What the apps need of the catalog, such as postgres, by name, folder or git URL; `up` adds it before them',
+      'Catalog entries that `up` adds before the apps, each by its name (such as postgres), folder or git URL',
   },
   samples: {
     kind: 'boolean',
@@ -253,7 +258,7 @@ export const settings = {
   'timeouts.up': {
     kind: 'seconds',
     default: 120,
-    description: 'Seconds for `up` as a whole',
+    description: 'How many seconds `up` may take until the cluster is ready',
     variable: 'DEVCLUSTER_TIMEOUT',
     flag: {
       flags: '--timeout <seconds>',
@@ -261,8 +266,12 @@ export const settings = {
       commands: ['up', 'run', 'start', 'restart'],
     },
   },
-  'timeouts.service': { kind: 'seconds', default: 60, description: 'Seconds for a component to get ready' },
-  'timeouts.deployment': { kind: 'seconds', default: 120, description: 'Seconds for a deployment' },
+  'timeouts.service': {
+    kind: 'seconds',
+    default: 60,
+    description: 'How many seconds a component may take to get ready',
+  },
+  'timeouts.deployment': { kind: 'seconds', default: 120, description: 'How many seconds a deployment may take' },
   'budgets.output': {
     kind: 'megabytes',
     default: defaultBudgets.output,

@@ -1,3 +1,4 @@
+import type { KnownErrorCode } from './error-codes.ts';
 import { hideUriCredentials } from './uri-credentials.ts';
 
 /**
@@ -21,10 +22,19 @@ export const exitCodes = {
 
 export type ExitKind = Exclude<keyof typeof exitCodes, 'ok'>;
 
+/** The published declarations leave this member out, which makes `ErrorCode` a plain string for the library's users. */
+interface CodeRegistry {
+  /** @internal */
+  known: KnownErrorCode;
+}
+
+/** In devcluster's own source, one of the codes in error-codes.ts. */
+export type ErrorCode = CodeRegistry extends { known: infer Code } ? Code : string;
+
 export interface ErrorOptions {
   /** What to do next, as a sentence for the user. */
   hint?: string | undefined;
-  /** Machine-readable facts, which `--json` prints under `details`. */
+  /** Machine-readable data, which `--json` prints under `details`. */
   details?: unknown;
   cause?: unknown;
 }
@@ -35,11 +45,11 @@ export interface ErrorOptions {
  */
 export class DevclusterError extends Error {
   readonly kind: ExitKind;
-  readonly code: string;
+  readonly code: ErrorCode;
   readonly hint: string | undefined;
   readonly details: unknown;
 
-  constructor(kind: ExitKind, code: string, message: string, options: ErrorOptions = {}) {
+  constructor(kind: ExitKind, code: ErrorCode, message: string, options: ErrorOptions = {}) {
     super(hideUriCredentials(message), options.cause === undefined ? undefined : { cause: options.cause });
     this.name = 'DevclusterError';
     this.kind = kind;
@@ -49,10 +59,10 @@ export class DevclusterError extends Error {
   }
 }
 
-/** The answer; undefined if the object doesn't exist. */
-export async function ifFound<T>(answer: Promise<T>): Promise<T | undefined> {
+/** Awaits a request, and returns undefined if it fails because its object doesn't exist. */
+export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {
-    return await answer;
+    return await request;
   } catch (error) {
     if (error instanceof DevclusterError && error.kind === 'notFound') return undefined;
     throw error;
@@ -70,7 +80,7 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What the function returns, or the other value if it throws. */
+/** Returns the function's result, or `otherwise` if the function throws. */
 export function valueOr<T, U>(read: () => T, otherwise: U): T | U {
   try {
     return read();

@@ -25,7 +25,7 @@ function programForEntries() {
   const entries = Object.values(exports).flatMap(({ types }) => /dist\/types\/(.*)\.d\.ts$/.exec(types)?.[1] ?? []);
   return [
     `// Compiles as long as the library can be used as ${commit} has declared it.`,
-    ...entries.map((entry, i) => `import * as entry${i} from '../../../../src/${entry}.ts';`),
+    ...entries.map((entry, i) => `import * as entry${i} from 'published/${entry}';`),
     `import type { AsUsed } from '../../../released/as-used.ts';\n`,
     ...entries.map((entry, i) => `entry${i} satisfies AsUsed<typeof import('${commit}/${entry}')>;`),
     '',

@@ -124,8 +124,8 @@ describe('the tasks whose output is wanted', () => {
       tasks: async () => world.running.map((n) => ({ id: taskId(n), appId: '/shop/web' })),
       pods: async () => [],
       apps: async () => [],
-      app: async () => Promise.reject(new DevclusterError('notFound', 'NONE', 'no app')),
-      group: async () => Promise.reject(new DevclusterError('notFound', 'NONE', 'no group')),
+      app: async () => Promise.reject(new DevclusterError('notFound', 'NO_SUCH_TASK', 'no app')),
+      group: async () => Promise.reject(new DevclusterError('notFound', 'NO_SUCH_TASK', 'no group')),
     } as unknown as MarathonClient;
     const state = async () => ({ frameworks: [{ tasks: [], completed_tasks: world.ended }], completed_frameworks: [] });
     const find = createTaskFinder(marathon, { state } as never, id, { finished });

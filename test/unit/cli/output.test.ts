@@ -79,7 +79,7 @@ describe('an error', () => {
   });
 
   it('shows its cause when asked for details', () => {
-    const outer = new DevclusterError('unexpected', 'X', 'outer', { cause: new Error('inner') });
+    const outer = new DevclusterError('unexpected', 'USAGE', 'outer', { cause: new Error('inner') });
     expect(formatError(outer, plain, true)).toContain('caused by Error: inner');
   });
 

@@ -49,9 +49,9 @@ async function bringUp(keepFailed = false) {
 
 async function failToBringUp(keepFailed = false): Promise<void> {
   runtime.onStart = () => {
-    throw new DevclusterError('unexpected', 'BROKEN', 'it does not start');
+    throw new DevclusterError('unexpected', 'UNEXPECTED', 'it does not start');
   };
-  await expect(bringUp(keepFailed)).rejects.toMatchObject({ code: 'BROKEN' });
+  await expect(bringUp(keepFailed)).rejects.toMatchObject({ code: 'UNEXPECTED' });
   runtime.onStart = () => {};
 }
 

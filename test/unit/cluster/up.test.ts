@@ -589,9 +589,9 @@ describe('down', () => {
     const kept = await record();
     await context.records.write({ ...kept!, phase: 'creating', hasData: true });
     runtime.onStart = () => {
-      throw new DevclusterError('unexpected', 'BROKEN', 'it does not start');
+      throw new DevclusterError('unexpected', 'UNEXPECTED', 'it does not start');
     };
-    await expect(bringUp()).rejects.toMatchObject({ code: 'BROKEN' });
+    await expect(bringUp()).rejects.toMatchObject({ code: 'UNEXPECTED' });
     expect(runtime.calls.at(-1)).toBe('remove test but its data');
     expect(await record()).toMatchObject({ phase: 'kept', site: kept!.site });
   });

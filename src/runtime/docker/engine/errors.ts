@@ -1,7 +1,7 @@
 // Translates errors of the Docker API into errors with a code and a hint. Docker's errors have no codes, so most are
 // recognised by their text.
 import { adaptCommands } from '../../../support/command-lines.ts';
-import { DevclusterError, messageOf, systemCode } from '../../../support/errors.ts';
+import { DevclusterError, type ErrorCode, messageOf, systemCode } from '../../../support/errors.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 
 const wayOut = 'or use --runtime process for a new cluster, which needs no Docker.';
@@ -123,7 +123,7 @@ function transportError(error: unknown, endpoint: EngineEndpoint): unknown {
 
 function refusal(error: unknown, status: number): unknown {
   const text = engineMessage(error);
-  const make = (kind: 'missing' | 'conflict', code: string, message: string, hint: string) =>
+  const make = (kind: 'missing' | 'conflict', code: ErrorCode, message: string, hint: string) =>
     new DevclusterError(kind, code, message, { hint, cause: error });
   if (/no space left on device|disk quota exceeded/i.test(text))
     return make(

@@ -1,5 +1,5 @@
 import { adaptCommands } from '../../../support/command-lines.ts';
-import { DevclusterError } from '../../../support/errors.ts';
+import { DevclusterError, type ErrorCode } from '../../../support/errors.ts';
 import { parseReference } from './reference.ts';
 
 export interface PullRequest {
@@ -41,7 +41,7 @@ interface Reason {
   matches: RegExp;
   /** Further conditions. */
   when?: (failure: FailedPull) => boolean;
-  code: string;
+  code: ErrorCode;
   message: (failure: FailedPull) => string;
   hint: (failure: FailedPull) => string;
 }

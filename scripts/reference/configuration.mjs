@@ -1,0 +1,84 @@
+// Generates docs/reference/configuration.md from the JSON schema of devcluster.yml and the table of settings.
+import { code, endSentence, formatPage, formatTable } from './markdown.mjs';
+
+const introduction = `This page lists every key of \`devcluster.yml\`. All are optional, and unknown keys are errors. An option overrides a
+variable, which overrides the file. [Configuration](../configuration.md) has examples, and says which changes an existing
+cluster accepts.
+
+In the keys below, \`[]\` stands for each item of a list, and \`NAME\` for a name of your choice.`;
+
+/**
+ * @param {object} schema the JSON schema of devcluster.yml
+ * @param {Record<string, object>} settings the rows of src/config/settings.ts
+ */
+export function formatConfigurationReference(schema, settings) {
+  const groups = Object.entries(schema.properties).map(([key, node]) => ({ key, node, ...listKeys(key, node) }));
+  const sections = groups
+    .filter(({ rows }) => rows.length > 0)
+    .flatMap(({ key, rows, note }) => [`## ${key}`, note, formatKeys(rows)]);
+  return formatPage('Settings of devcluster.yml', 'src/config/settings.ts and schema.ts', [
+    introduction,
+    '## Top-level keys',
+    formatKeys(groups.map(({ key, node, rows }) => ({ path: key, node, hasSection: rows.length > 0 }))),
+    ...sections,
+    '## Variables and options',
+    'A value that is *kept* also holds for each later `up` of that cluster, until you give another.',
+    formatOverrides(settings),
+  ]);
+}
+
+/** Lists the keys below a top-level key. All components have the same keys, so these are listed once. */
+function listKeys(key, node) {
+  if (key !== 'components') return { rows: listNestedKeys(key, node) };
+  const names = Object.keys(node.properties);
+  return {
+    rows: listNestedKeys('components.COMPONENT', node.properties[names[0]]),
+    note: `\`COMPONENT\` is one of ${names.map(code).join(', ')}. Setting a component to \`false\` leaves it out.`,
+  };
+}
+
+function listNestedKeys(path, node) {
+  if (node.anyOf) return node.anyOf.flatMap((choice) => listNestedKeys(path, choice));
+  if (node.items) return listNestedKeys(`${path}[]`, node.items);
+  if (node.additionalProperties) return listNestedKeys(`${path}.NAME`, node.additionalProperties);
+  return Object.entries(node.properties ?? {}).flatMap(([key, child]) => [
+    { path: `${path}.${key}`, node: child },
+    ...listNestedKeys(`${path}.${key}`, child),
+  ]);
+}
+
+function formatKeys(rows) {
+  const formatRow = ({ path, node, hasSection }) => {
+    if (!node.description) throw new Error(`The setting ${path} has no description`);
+    // A default that isn't a fixed value stands at the end of the description.
+    const [description, describedDefault] = node.description.split(/\.? Default: /);
+    const fixedDefault = node.default === undefined ? '' : code(JSON.stringify(node.default).replaceAll('"', ''));
+    const key = hasSection ? `[${code(path)}](#${path.toLowerCase()})` : code(path);
+    const byDefault = [fixedDefault, describedDefault?.replace('<', '\\<')].filter(Boolean).join(': ');
+    return [key, formatType(node), byDefault, endSentence(description)];
+  };
+  return formatTable(['Key', 'Type', 'Default', 'Meaning'], rows.map(formatRow));
+}
+
+function formatType(node) {
+  if (node.anyOf) return [...new Set(node.anyOf.map(formatType))].join(' or ');
+  if (node.enum) return node.enum.map(code).join(', ');
+  if (node.const !== undefined) return code(node.const);
+  if (node.type === 'array')
+    return `list of ${node.items.enum ? formatType(node.items) : `${formatType(node.items)}s`}`;
+  if (node.type === 'object') return 'map';
+  const hasRange = node.minimum !== undefined && node.maximum < 65535;
+  return hasRange ? `${node.type} (${node.minimum} to ${node.maximum})` : [node.type].flat().join(' or ');
+}
+
+function formatOverrides(settings) {
+  const rows = Object.entries(settings)
+    .filter(([, { variable, flag }]) => variable || flag)
+    .map(([path, { variable, flag, isKept }]) => [
+      code(path),
+      variable ? code(variable) : '',
+      flag ? `${code(flag.flags)} of ${flag.commands.map(code).join(', ')}` : '',
+      isKept ? 'yes' : '',
+    ]);
+  return formatTable(['Key', 'Variable', 'Option', 'Kept'], rows);
+}
