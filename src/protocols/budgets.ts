@@ -2,15 +2,15 @@ import type { TaskInfo } from './mesos/types.ts';
 
 /** Limits for the disk space that tasks use. Sizes are in MB. */
 export interface Budgets {
-  /** For each of a task's `stdout` and `stderr`, and for Docker's copy of both. */
+  /** The limit for each of a task's `stdout` and `stderr`, and for Docker's copy of both. */
   output: number;
-  /** For the sandboxes of ended tasks on one node. */
+  /** The limit for all sandboxes of ended tasks on one node. */
   endedSandboxes: number;
-  /** The most of those on one node. */
+  /** The maximum number of ended tasks' sandboxes on one node. */
   endedSandboxCount: number;
-  /** For the destroyed persistent volumes on one node. */
+  /** The limit for the trash of one node, which holds destroyed persistent volumes. */
   trash: number;
-  /** How long those are kept. */
+  /** How many days a volume stays in the trash. */
   trashDays: number;
 }
 
@@ -22,13 +22,13 @@ export const defaultBudgets: Readonly<Budgets> = {
   trashDays: 7,
 };
 
-/** In bytes, as in Mesos' resources. */
+/** The number of bytes in one MB of a Mesos resource. */
 export const megabyte = 2 ** 20;
 
 /** Marks the task of `job run`, whose output is a result that its client may still have to read. */
 export const jobLabel = 'devcluster.job';
 
-/** Begins the message of the last status of a job that succeeded, but whose agent may lack a part of its output. */
+/** The prefix of the last status message of a job that succeeded, but whose agent may lack a part of its output. */
 export const lostOutputPrefix = 'Container exited with status 0, but its output may be incomplete: ';
 
 export function isJobTask({ labels }: TaskInfo): boolean {
@@ -41,8 +41,8 @@ export function outputBytesOf(task: TaskInfo, { output, endedSandboxes }: Budget
 }
 
 /**
- * A route of devcluster's own agent. GET counts the sandboxes of ended tasks; DELETE removes those that had ended by
- * the time `until` of its query, or else all. Both answer with `EndedSandboxes`.
+ * A route of the embedded agent. GET counts the sandboxes of ended tasks. DELETE removes the sandboxes that had ended
+ * by the time `until` in its query, or all of them without one. Both respond with `EndedSandboxes`.
  */
 export const endedSandboxesPath = '/devcluster/ended-sandboxes';
 
@@ -51,6 +51,6 @@ export interface EndedSandboxes {
   bytes: number;
   /** The agent's time when it began to count, in milliseconds since 1970. */
   until: number;
-  /** Why some could not be removed. */
+  /** Why some sandboxes could not be removed. */
   failure?: string;
 }

@@ -1,19 +1,23 @@
+/**
+ * The table of the components that a cluster consists of, with their ports. Commands, servers and the console share it.
+ */
+
 /** A port that a component listens on. */
 export interface PortRow {
   /** The standard port number. */
   number: number;
-  /** Only used between services of the same component, at the nodes' own addresses. */
+  /** The port is only used between services of the same component, at the nodes' own addresses. */
   internal?: true;
-  /** Also opened for UDP. */
+  /** The port is also opened for UDP. */
   udp?: true;
   /**
-   * For names that end in .localhost, which browsers resolve to 127.0.0.1 by themselves. So the laptop has it there,
-   * with another port number for each node.
+   * The port serves names that end in .localhost, which browsers resolve to 127.0.0.1 by themselves. So the host
+   * machine opens it at that address, with a different port number for each node.
    */
   localhost?: true;
   /** HTTP: pages for people, or only an API for programs. */
   http?: 'pages' | 'api';
-  /** Its name among the cluster's endpoints. */
+  /** The port's name among the cluster's endpoints. */
   endpoint?: EndpointName;
   /** The endpoint's title for users. */
   title?: string;
@@ -21,11 +25,11 @@ export interface PortRow {
   variable?: string;
 }
 
-/** The facts about a component that other parts need. */
+/** What the rest of devcluster needs to know about a component. */
 export interface ComponentRow {
-  /** A title for all of its services. */
+  /** The title for all services of the component. */
   title: string;
-  /** A label for one of them, next to its node. */
+  /** The label for one service, shown next to its node. */
   label: string;
   /** The version that the embedded server reports. */
   version: string;
@@ -37,13 +41,13 @@ export interface ComponentRow {
   needs: readonly Component[];
   /** Whether it is devcluster's own addition, which doesn't depend on the engine. */
   own?: true;
-  /** By name, the main one first. */
+  /** The component's ports by name, the main one first. */
   ports: Readonly<Record<string, PortRow>>;
 }
 
 const mesosVersion = '1.11.0';
 
-/** In the order in which to start them: dependencies first. */
+/** The rows are in start order: dependencies come first. */
 const rows = {
   zookeeper: {
     title: 'ZooKeeper',
@@ -123,7 +127,7 @@ const rows = {
     placement: 'every node',
     own: true,
     needs: ['marathon'],
-    // It opens marathon-lb's ports too, but only while no task has them, so they aren't reserved.
+    // The balancer opens marathon-lb's ports too, but only while no task has them, so they aren't reserved.
     ports: {
       'load-balancer': { number: 8186, http: 'api' },
       'load-balancer-apps': { number: 8187, localhost: true },

@@ -1,3 +1,4 @@
+/** The messages with which the console's server streams activity and task output to its page. */
 import type { ActivityEntry } from './marathon/activity.ts';
 import { fromSafePath } from './marathon/definition/path-id.ts';
 
@@ -9,21 +10,24 @@ export interface OutputChunk {
   offset: number;
   next: number;
   text: string;
-  /** Set on a file's first chunk, which may be as old as this, and may have been sent before. */
+  /** Only a file's first chunk has this time. Its text may be as old as that, and may have been sent before. */
   since?: number;
-  /** When it was read, or when the task ended. Times are in ms since 1970. */
+  /** When the chunk was read, or when the task ended. Times are in milliseconds since 1970. */
   at: number;
 }
 
 /** An event of the console's `GET /api/activity`. */
 export type ActivityMessage =
-  /** `isAll`: they replace all earlier entries, and otherwise those with the same ids. */
+  /** With `isAll`, the entries replace all earlier ones. Otherwise they replace the entries with the same ids. */
   | { type: 'history'; entries: ActivityEntry[]; isAll: boolean; partial: boolean }
   | { type: 'output'; chunk: OutputChunk }
   /** Whether `marathon`, `mesos` or the agent with this id can be read. */
   | { type: 'source'; source: string; isReadable: boolean };
 
-/** What the id of a task says; undefined unless it is Marathon's. `folder` is its place in the executor's sandbox. */
+/**
+ * Parses the id of a task that Marathon launched. `folder` is the task's path inside its executor's sandbox.
+ * @returns undefined for the id of another framework's task
+ */
 export function parseTaskId(task: string): { app: string; executor: string; folder: string } | undefined {
   const [, path, prefix, uuid, container] =
     /^(.+)\.(instance-|marathon-)?([0-9a-f]{8}-[0-9a-f-]{27})(?:\.([^_.]+))?/.exec(task) ?? [];

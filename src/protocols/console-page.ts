@@ -2,10 +2,10 @@ import type { HttpAnswer, HttpRequest } from '../support/http-server.ts';
 import { readSettings } from './server-settings.ts';
 
 /**
- * Redirects browsers that open a service's own page to the console, if there is one; other programs get the original
- * answer. Browsers keep the part after `#`.
- * @param paths of the original page
- * @returns a function that answers such requests, and returns undefined for others
+ * Redirects browsers that open a service's own web page to the console, if the cluster has one. Other clients get the
+ * same response as from upstream. Browsers keep the URL's fragment across the redirect.
+ * @param paths matches the paths of the upstream page
+ * @returns a function that returns the redirect for such a request, and undefined for any other
  */
 export function toConsole(
   env: Readonly<Record<string, string>>,

@@ -1,20 +1,21 @@
+/** The messages between the console's server and its page, and the settings with which the server is started. */
 import type { Component } from './components.ts';
 
-/** The answer to `GET /api/cluster` of the console. */
+/** The console's response to `GET /api/cluster`. */
 export interface ConsoleCluster {
   name: string;
   runtime?: 'process' | 'docker';
   engine?: ConsoleEngine | 'mixed';
   /** devcluster's version. */
   version: string;
-  /** The address of the Marathon that it shows, if that isn't one of a devcluster. */
+  /** The address of the Marathon that the console shows, if that Marathon doesn't belong to a devcluster. */
   target?: string;
   nodes: ConsoleNode[];
   /** The addresses of all consoles of the cluster, this one's first, so that the page can move to another. */
   consoles: string[];
-  /** Apps are at `http://web.shop.` followed by this, which is `<cluster>.localhost:<port>`. */
+  /** The suffix `<cluster>.localhost:<port>` of apps' URLs: `/shop/web` is at `http://web.shop.<suffix>`. */
   appsAt?: string;
-  /** The same for the virtual hosts of the load balancer, if the cluster has one. */
+  /** The suffix of the URLs of the load balancer's virtual hosts, if the cluster has a load balancer. */
   balancerAt?: string;
   /** Whether nodes can be killed, paused and so on from here; if not, a sentence that says why. */
   faults: true | string;
@@ -24,7 +25,7 @@ type ConsoleEngine = 'embedded' | 'mesos';
 
 export interface ConsoleNode {
   name: string;
-  /** Its address in the cluster. */
+  /** The node's address in the cluster. */
   address: string;
   control: boolean;
   /** Absent if the console can't know it. */
@@ -34,12 +35,12 @@ export interface ConsoleNode {
 
 export interface ConsoleService {
   component: Component;
-  /** Whether it answers the console. */
+  /** Whether the service responds to the console. */
   state?: 'running' | 'down';
   leader?: true;
   /** `host:port` in the cluster. */
   address: string;
-  /** Its URL on the laptop, if that is known and it speaks HTTP. */
+  /** The service's URL on the host machine, if it is known and the service speaks HTTP. */
   url?: string;
   engine: ConsoleEngine;
   version: string;
@@ -55,16 +56,16 @@ export interface ConsoleConnection {
 
 /** The settings of a console. */
 export interface ConsoleSettings {
-  /** The node that it is on. */
+  /** The node that the console runs on. */
   node?: string;
   listen: { host: string; port: number };
-  /** Where it serves the pages of apps. */
+  /** Where the console serves the pages of apps. */
   apps?: { host: string; port: number };
-  /** Only the control nodes: others may join later, and the masters know them. */
+  /** This lists only the control nodes. Other nodes may join later, and the console learns of them from the masters. */
   cluster: Omit<ConsoleCluster, 'version'>;
-  /** Base URLs for the console, the nearest first. */
+  /** The base URLs at which the console reaches Marathon, the nearest first. */
   marathon: readonly string[];
-  /** Empty: Marathon knows the master. */
+  /** The base URLs of the masters. If the list is empty, the console asks Marathon for the master. */
   mesos: readonly string[];
   /** `host:port,…` */
   zookeeper?: string;
@@ -87,7 +88,7 @@ export function settingsForConsole(settings: ConsoleSettings): Record<string, st
   return { [settingsVariable]: JSON.stringify(settings) };
 }
 
-/** @throws if they are missing or invalid */
+/** @throws if the settings are missing or invalid */
 export function readConsoleSettings(env: Readonly<Record<string, string>>): ConsoleSettings {
   return JSON.parse(env[settingsVariable] ?? '') as ConsoleSettings;
 }

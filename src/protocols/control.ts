@@ -17,14 +17,14 @@ import { type Component, components } from './components.ts';
  */
 
 /**
- * A service as its host starts it: with the arguments and variables of the real program, and nothing of the host's own
- * environment.
+ * A service as the node host starts it: with the arguments and variables of the upstream program, and nothing of the
+ * node host's own environment.
  */
 export interface HostedService {
   component: Component;
   argv: readonly string[];
   env: Readonly<Record<string, string>>;
-  /** The real program, which the host runs as a child process instead of the embedded server. */
+  /** The upstream program, which the node host runs as a child process instead of the embedded server. */
   program?: HostedProgram;
 }
 
@@ -37,7 +37,10 @@ export interface StandaloneService extends Omit<HostedService, 'program'> {
 export interface HostedProgram {
   /** The program, with arguments that come before `argv`. */
   command: readonly [string, ...string[]];
-  /** The address where it answers `srvr` as a ZooKeeper server; it is ready when the answer has its mode. */
+  /**
+   * The address at which the program, a ZooKeeper server, takes the `srvr` command. It is ready when the response names
+   * its mode.
+   */
   srvr: { host: string; port: number };
 }
 
@@ -48,8 +51,9 @@ export type Access =
   /** Processes of the host's user and of root, and the cluster's tasks, by the system's own table of sockets. */
   | { to: 'owner'; nodesDir: string }
   /**
-   * For a container: everybody in the cluster's own network, except the engine's machine, which has the address
-   * `gateway` there. For connections from there or elsewhere, the port forwarder knows who made them.
+   * For a node in a container: everybody in the cluster's own network, except the Docker engine's machine, which has
+   * the address `gateway` there. For connections from that machine or from elsewhere, the port forwarder knows who made
+   * them.
    */
   | { to: 'network'; subnet: string; gateway: string };
 
@@ -59,7 +63,7 @@ export interface HostSpec {
   node: string;
   /** The node's own address, from which its services connect. */
   address: string;
-  /** In the order in which they start; they stop in reverse. */
+  /** The services start in this order, and stop in reverse. */
   services: readonly HostedService[];
   access: Access;
   /** The credentials that clients need; the cluster's own servers and commands don't. */
@@ -95,16 +99,19 @@ export interface HostSpec {
 /** Content of the pid file: the identity of the node's host process, and its control socket. */
 export interface HostRecord extends ProcessIdentity {
   controlSocket: string;
-  /** Only in the record by whoever started the host, until the host writes its own. */
+  /**
+   * The command that starts a host writes the first record with this mark. The host then replaces that record by its
+   * own.
+   */
   starting?: true | undefined;
   /**
-   * The paths of its Node.js and its script. Hosts that name them open their control socket again on SIGHUP; those up to
-   * 7d0d0a0 do neither.
+   * The paths of the host's Node.js and script. A host whose record has them reopens its control socket on SIGHUP.
+   * Hosts up to release 7d0d0a0 don't record them, and don't reopen the socket.
    */
   program?: readonly string[] | undefined;
   /** The node's last internal error since a command started it. */
   crash?: Crash | undefined;
-  /** Why it has ended: by `crash`, without starting another host, or by `node kill`. */
+  /** Why the host has ended: it crashed (see `crash`) without starting a successor, or `node kill` killed it. */
   end?: 'crashed' | 'killed' | undefined;
 }
 
@@ -113,13 +120,17 @@ export interface Crash {
   error: string;
   /** In ISO 8601. */
   time: string;
-  /** How many there were in a row, including this one. */
+  /** The number of crashes in a row, including this one. */
   count: number;
 }
 
 /**
- * The state of a service. `starting`: its start has not returned; `running`: it works but has not joined its peers yet;
- * `ready`; `waiting`: it has ended and will be restarted; `stopped`: on request.
+ * The state of a service:
+ * - `starting`: its start function has not returned.
+ * - `running`: it works, but has not joined its peers yet.
+ * - `ready`: it has joined its peers.
+ * - `waiting`: it has exited, and will be restarted.
+ * - `stopped`: it was stopped on request.
  */
 export type ServiceState =
   | { state: 'starting' | 'running' | 'ready' | 'stopped' }
@@ -127,7 +138,7 @@ export type ServiceState =
 
 export type ServiceStatus = ServiceState & {
   component: Component;
-  /** How often it has ended by itself since the host started. */
+  /** How often the service has exited by itself since the host started. */
   exits: number;
 };
 
@@ -141,9 +152,9 @@ export interface HostStatus extends ProcessIdentity, Pick<HostRecord, 'program' 
   node: string;
   cut: readonly string[];
   clock: ClockStatus;
-  /** For how long the machine didn't let the host run in the last minute. */
+  /** The event-loop lag of the last minute: for how long the machine didn't let the host run. */
   lostMs: number;
-  /** Which devcluster it runs. */
+  /** The build of devcluster that the host runs. */
   build: Build;
   services: readonly ServiceStatus[];
 }
@@ -151,7 +162,8 @@ export interface HostStatus extends ProcessIdentity, Pick<HostRecord, 'program' 
 /** Content of the status file. */
 export interface NumberedStatus {
   /**
-   * The number of the last event that it includes. The numbers of a node's events increase across restarts of its host.
+   * The number of the last event that this status reflects. A node's event numbers increase across restarts of its
+   * host.
    */
   number: number;
   services: readonly ServiceStatus[];
@@ -165,7 +177,9 @@ export type ControlEvent =
 /** An event in the log of the host's container. */
 export type NumberedEvent = ControlEvent & {
   number: number;
-  /** The first number of this host, greater than all those of earlier ones. */
+  /**
+   * Identifies the host process by the number of its first event, which is greater than all numbers of earlier hosts.
+   */
   host: number;
 };
 
@@ -174,7 +188,7 @@ export type ServiceAction = (typeof serviceActions)[number];
 
 export interface ControlClient {
   status(): Promise<HostStatus>;
-  /** Resolves when it is done: started (not necessarily ready) or stopped. */
+  /** Resolves when the service has started (it needn't be ready) or stopped. */
   act(component: Component, action: ServiceAction): Promise<ServiceStatus>;
   cut(destinations: readonly string[]): Promise<void>;
   /** Advances the clock of the node's apps; resolves when everything that became due has run. */
@@ -183,7 +197,7 @@ export interface ControlClient {
   events(onEvent: (event: ControlEvent) => void, signal: AbortSignal): Promise<void>;
 }
 
-/** The host could not be reached, or answered with an error: `status` is 0 without an answer. */
+/** The host could not be reached, or responded with an error. `status` is 0 if there was no response. */
 export class ControlError extends Error {
   readonly status: number;
 

@@ -1,3 +1,5 @@
+/** Converts names of apps and frameworks to DNS labels ("mangles" them), as Mesos-DNS does. */
+
 /** Converts any text to one DNS label; '' if nothing is left. */
 export type Mangle = (text: string) => string;
 
@@ -17,12 +19,12 @@ function mangle(text: string, max: number, leading: RegExp): string {
     .replace(leading, '');
   const cut = clean.slice(0, max);
   const label = cut.replace(/-+$/, '');
-  // Like the original: when hyphens are removed after cutting, the next characters fill their place.
+  // As in upstream Mesos-DNS, hyphens that are removed after the cut are replaced by the characters that follow.
   const rest = clean.slice(cut.length).replace(/^-+/, '');
   return label + rest.slice(0, cut.length - label.length);
 }
 
-/** A name of several labels, each converted separately; empty ones are omitted. */
+/** Converts each label of a name separately, and omits the empty ones. */
 export function mangleDomain(name: string, mangleLabel: Mangle): string {
   return name
     .split('.')

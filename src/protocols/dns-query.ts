@@ -1,3 +1,4 @@
+/** A minimal DNS client, for querying one particular server, such as a node's Mesos-DNS. */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';

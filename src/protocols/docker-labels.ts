@@ -8,7 +8,7 @@ export const dockerLabels = {
   kind: 'devcluster.kind',
   /** The folder of the cluster's record, which distinguishes clusters with the same name. */
   folder: 'devcluster.folder',
-  /** On an empty volume: the name of a network of `network.dockerNetworks` that the cluster needs. */
+  /** This label is on an empty volume. It names a network of `network.dockerNetworks` that the cluster needs. */
   claim: 'devcluster.network-claim',
   /** JSON of the `Build` whose program a node's container runs. */
   build: 'devcluster.build',

@@ -1,25 +1,27 @@
+/** Detects a container that has lost the network namespace that it shares with its node's holder container. */
+
 /** The fields of `GET /containers/<id>/top` that are used here. */
 export interface ContainerProcesses {
   Titles: string[] | null;
   Processes: string[][] | null;
 }
 
-/** The arguments for the `ps` that the engine runs for that. */
+/** The arguments for the `ps` that the Docker engine runs for that request. */
 export const psArguments = '-eo pid,netns';
 
 export interface StartedContainer {
   id: string;
-  /** In the engine's format, which sorts by time. */
+  /** The time in the Docker engine's format, which sorts as text. */
   startedAt: string;
   /** The id of its first process. */
   pid: number;
 }
 
 /**
- * Whether a container has lost its network, because the container whose network it joined was restarted. Usually the
- * engine's times and the increasing process ids show it. But clocks may be set back, and process ids wrap around. So
- * unless both say that the container is younger than its network, the network namespaces themselves are compared, for
- * which the engine's machine has to list all of its processes.
+ * Checks whether a container has lost its network because the holder, whose network it joined, was restarted. Start
+ * times and increasing process ids usually show that, but clocks may be set back and process ids wrap around. So unless
+ * both show that the container is younger than the holder, their network namespaces are compared. That is the slow way,
+ * because the Docker engine's machine has to list all of its processes.
  * @param top asks the engine for a container's processes with `psArguments`
  */
 export async function hasLostNetwork(
@@ -30,7 +32,7 @@ export async function hasLostNetwork(
   const isOlder = joined.startedAt < holder.startedAt;
   if (!isOlder && joined.pid > holder.pid) return false;
   const [own, held] = await Promise.all(
-    // The container has just ended, or the engine's machine has another `ps`.
+    // The request fails if the container has just ended, or if the Docker engine's machine has a different `ps`.
     [joined, holder].map(({ id, pid }) =>
       top(id).then(
         (processes) => networkOf(processes, pid),

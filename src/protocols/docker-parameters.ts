@@ -1,4 +1,7 @@
-/** The parameters of a task's container, which are options of `docker run` without the dashes. */
+/**
+ * Translates the `parameters` of a task's container, which are options of `docker run` without the dashes, into fields
+ * of the Docker Engine API's request. The embedded agent applies them, and the preflight check lists their problems.
+ */
 import { type ContainerRequest, type HostConfig, RequestError } from './docker-request.ts';
 
 interface Parameter {
@@ -79,7 +82,7 @@ function findNodeNetworkProblem(key: string, value: string): Problem | undefined
   return undefined;
 }
 
-/** Parameters without which a task still does its work. */
+/** These parameters are ignored, because a task still does its work without them. */
 const withoutEffect: readonly { keys: RegExp; reason: string }[] = [
   {
     keys: /^health-(cmd|interval|retries|start-interval|start-period|timeout)$/,
@@ -93,7 +96,7 @@ const withoutEffect: readonly { keys: RegExp; reason: string }[] = [
   },
 ];
 
-/** Parameters that are refused, and why. */
+/** These parameters are rejected, each with its reason. */
 const refused: Readonly<Record<string, string>> = {
   name: 'the agent identifies its containers by their names',
   rm: 'the agent needs the container after its end, and removes it after docker_remove_delay',
@@ -109,7 +112,7 @@ const refused: Readonly<Record<string, string>> = {
 
 type Apply = (request: ContainerRequest, value: string) => void;
 
-/** Members of HostConfig with a certain type, for the table. */
+/** The names of the members of HostConfig that have the type T. */
 type Key<T> = {
   [K in keyof HostConfig]-?: Exclude<HostConfig[K], undefined> extends T
     ? T extends Exclude<HostConfig[K], undefined>
@@ -149,7 +152,7 @@ const toMap =
     const [name, text] = cut(value, separator);
     HostConfig[key] = { ...HostConfig[key], [name]: text };
   };
-/** The same for members of the request itself. */
+/** This setter and the next one write members of the request itself, not of its HostConfig. */
 const ownText =
   (key: 'Domainname' | 'Hostname' | 'StopSignal' | 'User' | 'WorkingDir'): Apply =>
   (request, value) => {
@@ -253,7 +256,7 @@ const options: Readonly<Record<string, Apply>> = {
     };
   },
   'mac-address': (request, value) => {
-    // Before API 1.44 Docker reads only the first, and from 1.52 on only the second.
+    // Before API 1.44, Docker reads only the request's field. From 1.52 on, it reads only the endpoint's.
     request.MacAddress = value;
     endpointOf(request).MacAddress = value;
   },
@@ -278,7 +281,7 @@ const options: Readonly<Record<string, Apply>> = {
       ReadOnly: readOnly !== undefined && truth(readOnly),
     });
   },
-  // It was handled before, since other settings depend on it.
+  // The caller has already applied the network, since other settings depend on it.
   net: ignored,
   network: ignored,
   'net-alias': alias,
@@ -347,7 +350,7 @@ function truth(text: string): boolean {
   throw new RequestError(`'${text}' is neither 'true' nor 'false'`);
 }
 
-/** `-1`, `1048576`, `64m`, `1.5GB`. */
+/** Parses a size such as `-1`, `1048576`, `64m` or `1.5GB` into bytes. */
 function bytes(text: string): number {
   const match = /^(-1|\d+(?:\.\d+)?)\s*([bkmgt]?)(?:i?b)?$/i.exec(text.trim());
   if (!match) throw new RequestError(`'${text}' is not a size such as '64m'`);

@@ -86,5 +86,5 @@ export interface HostConfig {
   LogConfig?: { Type?: string; Config?: Record<string, string> };
 }
 
-/** The task can't be turned into a container; the message is for its status. */
+/** The task can't be turned into a container. The message goes into the task's status. */
 export class RequestError extends Error {}

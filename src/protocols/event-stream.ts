@@ -1,4 +1,4 @@
-/** The data of each event of a text/event-stream (WHATWG HTML, "server-sent events"). */
+/** Yields the data of each event in a text/event-stream. Source: WHATWG HTML, "server-sent events". */
 export async function* eventData(stream: AsyncIterable<Buffer>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let pending = '';

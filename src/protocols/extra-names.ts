@@ -7,7 +7,7 @@ export interface ExtraNames {
   dcos?: { zookeepers: readonly string[] } | undefined;
   /** Whether devcluster's own load balancer is configured. */
   hasBalancer: boolean;
-  /** The targets as they are written in `network.aliases`, by names in lower case. */
+  /** Maps each alias, in lower case, to its target as it is written in `network.aliases`. */
   aliases: Readonly<Record<string, string>>;
 }
 

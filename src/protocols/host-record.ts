@@ -1,14 +1,15 @@
+/** Reads and writes the pid file of a node host, by which commands find the host's process and control socket. */
 import { closeSync, fstatSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { valueOr } from '../support/errors.ts';
 import { writeFileAtomicSync } from '../support/files.ts';
 import type { HostRecord } from './control.ts';
 
-/** Reads a pid file; undefined if it is missing or no record. */
+/** Reads a node host's pid file. @returns undefined if the file is missing or holds no record */
 export function readHostRecord(pidFile: string): HostRecord | undefined {
   return valueOr(() => parseHostRecord(readFileSync(pidFile, 'utf8')), undefined);
 }
 
-/** A truncated file, or one of another program, isn't a record. */
+/** @returns undefined for the text of a truncated file, or of another program's file */
 export function parseHostRecord(text: string): HostRecord | undefined {
   const record = valueOr(() => JSON.parse(text) as HostRecord | null, null);
   const valid =
@@ -21,8 +22,8 @@ export function parseHostRecord(text: string): HostRecord | undefined {
 }
 
 /**
- * Replaces a pid file. A full disk has no room for a new file, so then the old one is overwritten: a record fits into
- * the block that it has.
+ * Replaces a pid file. A full disk has no space for a new file, so in that case the old file is overwritten: a record
+ * fits into the block that the file already has.
  * @throws the system's error if neither is possible
  */
 export function writeHostRecord(pidFile: string, record: HostRecord): void {

@@ -4,9 +4,10 @@ import type { Cancel, Clock } from '../support/clock.ts';
 const askAgainMs = 1_000;
 
 /**
- * Ends a stream when its server no longer leads: a leader that hangs or is cut off doesn't close its streams.
- * @param leader when the stream began; undefined while none was known
- * @returns a function that stops asking
+ * Polls for the leader, and destroys the stream when its server no longer leads. A leader that hangs or is cut off
+ * doesn't close its streams by itself.
+ * @param leader the leader when the stream began; undefined if none was known
+ * @returns a function that stops the polling
  */
 export function endWithLeader(
   stream: Readable,

@@ -1,10 +1,11 @@
+/** Summarizes which nodes and services are down, what follows from that, and which commands bring them back. */
 import { adaptCommands } from '../support/command-lines.ts';
 import type { Component } from './components.ts';
 
 /** A node, as far as the command or the console knows it. */
 export interface NodeAvailability {
   name: string;
-  /** `unreachable`: it doesn't answer, and the reason isn't known. */
+  /** `unreachable` means that the node doesn't respond, and the reason isn't known. */
   state: 'running' | 'stopped' | 'failed' | 'paused' | 'partitioned' | 'unreachable';
   services: readonly { component: Component; isStopped: boolean }[];
 }
@@ -13,18 +14,23 @@ export interface NodeAvailability {
 export interface Outage {
   /** Names of nodes, and of services on other nodes: `node-2/mesos-agent`. */
   down: string[];
-  /** Whether no master or no Marathon can lead until some of them are back. */
+  /** Whether no master or no Marathon can lead until some of these nodes or services are back. */
   leaderless: boolean;
   /** What is down, and what follows from that. */
   message: string;
-  /** The commands that bring them back. */
+  /** The commands that bring the nodes and services back. */
   hint: string;
 }
 
-/** Names of nodes that don't answer, and of stopped agents on others; `partitioned` lists those that are cut off. */
+/**
+ * The names of unreachable nodes, and of stopped agents on other nodes. `partitioned` lists the nodes that are cut off.
+ */
 export type LostNodes = ReadonlySet<string> & { partitioned?: readonly string[] };
 
-/** The one diagnosis behind `status`, errors of commands and the console. Undefined if nothing is down. */
+/**
+ * Describes what is down, for `status`, for errors of commands and for the console.
+ * @returns undefined if nothing is down
+ */
 export function findOutage(nodes: readonly NodeAvailability[]): Outage | undefined {
   const lost = nodes.filter(({ state }) => state !== 'running');
   const stopped = nodes

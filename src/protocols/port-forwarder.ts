@@ -3,17 +3,17 @@ import { createInterface } from 'node:readline';
 import type { Endpoint } from '../support/network.ts';
 
 /**
- * The private protocol between a cluster's port forwarder and the hosts of its nodes, which are containers. Only the
- * forwarder is in the network of the engine's machine: it opens the nodes' ports there, and sees who made each
- * connection. Messages are lines of JSON over a unix socket in a volume that only they have; an answer has its
- * question's `id`. While a node's host is connected, the node counts as running, and the ports of its services are
- * open.
+ * The private protocol between a cluster's port forwarder and its node hosts, which run in containers. Only the
+ * forwarder is in the network of the Docker engine's machine: it opens the nodes' ports there, and sees who made each
+ * connection. Messages are lines of JSON over a unix socket, in a volume that no other container has. A response has
+ * the `id` of its request. While a node host is connected, its node counts as running, and the ports of the node's
+ * services are open.
  */
 export type ForwarderQuestion = { id: number; node: string } & (
   | {
-      /** The current ports of the node's tasks, which replace earlier ones. Answered when they are open. */
+      /** The current ports of the node's tasks, which replace earlier ones. The response comes when they are open. */
       taskPorts: readonly number[];
-      /** The same for the service ports of its load balancer. */
+      /** The current service ports of the node's load balancer, which also replace earlier ones. */
       servicePorts?: readonly number[];
     }
   | {
@@ -34,25 +34,23 @@ export interface ForwarderAnswer {
 export interface ForwarderSpec {
   cluster: string;
   socketPath: string;
-  /** Besides root, the only user whose connections are forwarded; undefined: everybody's are. */
+  /** The only user besides root whose connections are forwarded. Without an owner, all connections are forwarded. */
   owner?: number;
-  /** The path of Perl, which needn't exist; with it, looking up connections takes microseconds. */
+  /** The path of Perl, which needn't exist. With Perl, looking up a connection's owner takes only microseconds. */
   perl: string;
   nodes: readonly ForwardedNode[];
 }
 
 export interface ForwardedNode {
   name: string;
-  /** Its address in the cluster's network. */
+  /** The node's address in the cluster's network. */
   address: string;
   services: readonly { protocol: 'tcp' | 'udp'; at: Endpoint; port: number }[];
-  /** The address for its tasks' ports, which have the same numbers. */
+  /** The address at which the forwarder opens the ports of the node's tasks, with the same port numbers. */
   tasksAt: string;
-  /** Whether its services have containers of their own, so that they don't end with the node's host. */
+  /** Whether the node's services have containers of their own, so that they don't end with the node host. */
   lasting: boolean;
-  /**
-   * All ports that its tasks may have, if its agent can't report the current ones: then all of them are always open.
-   */
+  /** The whole range of task ports, if the node's agent can't report the current ones. All of them then stay open. */
   taskPorts?: { begin: number; end: number };
 }
 
@@ -60,7 +58,7 @@ export interface ForwardedNode {
 export interface ForwarderStatus {
   /** Why ports of services couldn't be opened, a sentence each. They are retried. */
   services: readonly string[];
-  /** The same for ports of tasks. */
+  /** Why ports of tasks couldn't be opened, a sentence each. */
   tasks: readonly string[];
 }
 

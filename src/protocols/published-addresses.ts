@@ -1,7 +1,8 @@
 import { readSettings } from './server-settings.ts';
 
 /**
- * Returns an address, `host:port`, as a client can use it: the laptop's if the client uses one of these itself.
+ * Translates a service's `host:port` in the cluster for a client. A client that has itself called an address published
+ * on the host machine gets the published address; any other client gets the address unchanged.
  * @param host the `Host` header of the client's request
  */
 export type AddressForClient = (address: string, host: string | undefined) => string;

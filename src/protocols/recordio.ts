@@ -3,7 +3,7 @@
  * the "RecordIO response format" of the Mesos scheduler HTTP API.
  */
 
-/** One record, framed. */
+/** Prefixes a payload with its length. */
 export function encodeRecord(payload: string | Buffer): Buffer {
   const bytes = typeof payload === 'string' ? Buffer.from(payload) : payload;
   return Buffer.concat([Buffer.from(`${bytes.length}\n`), bytes]);
@@ -11,48 +11,56 @@ export function encodeRecord(payload: string | Buffer): Buffer {
 
 export class RecordError extends Error {}
 
+const newline = 0x0a;
+const maxLengthDigits = 12;
+
 /**
- * Splits bytes, in pieces of any size, into records. Empty lines before a length are skipped.
+ * Returns a function that splits chunks of any size into records. Empty lines before a length are skipped.
  * @throws RecordError (from the returned function) for an invalid length or one over `maxBytes`
  */
 export function createRecordDecoder(
   onRecord: (payload: Buffer) => void,
   maxBytes = 256 << 20,
 ): (chunk: Buffer) => void {
+  /** The digits of the next record's length that were read so far. */
+  let header = '';
+  /** The length of the current record; -1 while its header is being read. */
+  let expected = -1;
   let pending: Buffer[] = [];
   let pendingBytes = 0;
-  let expected = -1;
-  let header = '';
+
+  const emitRecord = () => {
+    const payload = pending.length === 1 ? pending[0]! : Buffer.concat(pending);
+    pending = [];
+    pendingBytes = 0;
+    expected = -1;
+    onRecord(payload);
+  };
+  const endHeader = () => {
+    expected = Number(header);
+    header = '';
+    if (expected > maxBytes) throw new RecordError(`record of ${expected} bytes is over the limit of ${maxBytes}`);
+    if (expected === 0) emitRecord();
+  };
+  const readHeaderByte = (code: number) => {
+    const isDigit = code >= 0x30 && code <= 0x39;
+    if (isDigit && header.length < maxLengthDigits) header += String.fromCharCode(code);
+    else if (code !== newline) throw new RecordError(`malformed record length at '${header}' + 0x${code.toString(16)}`);
+    else if (header !== '') endHeader();
+  };
+
   return (chunk) => {
     let at = 0;
     while (at < chunk.length) {
       if (expected < 0) {
-        const code = chunk[at++]!;
-        if (code === 0x0a) {
-          if (header === '') continue;
-          expected = Number(header);
-          header = '';
-          if (expected > maxBytes)
-            throw new RecordError(`record of ${expected} bytes is over the limit of ${maxBytes}`);
-          if (expected === 0) {
-            expected = -1;
-            onRecord(Buffer.alloc(0));
-          }
-        } else if (code >= 0x30 && code <= 0x39 && header.length < 12) header += String.fromCharCode(code);
-        else throw new RecordError(`malformed record length at '${header}' + 0x${code.toString(16)}`);
+        readHeaderByte(chunk[at++]!);
         continue;
       }
-      const piece = chunk.subarray(at, at + expected - pendingBytes);
-      at += piece.length;
-      pending.push(piece);
-      pendingBytes += piece.length;
-      if (pendingBytes === expected) {
-        const payload = pending.length === 1 ? pending[0]! : Buffer.concat(pending);
-        pending = [];
-        pendingBytes = 0;
-        expected = -1;
-        onRecord(payload);
-      }
+      const part = chunk.subarray(at, at + expected - pendingBytes);
+      at += part.length;
+      pending.push(part);
+      pendingBytes += part.length;
+      if (pendingBytes === expected) emitRecord();
     }
   };
 }

@@ -2,22 +2,22 @@ import type { Budgets } from './budgets.ts';
 import type { ExtraNames } from './extra-names.ts';
 
 /**
- * The settings that only devcluster's own servers have. The real programs would refuse them as flags, so they are
- * variables.
+ * The settings that only the embedded servers have. They are environment variables, because the upstream programs would
+ * reject them as flags.
  */
 export interface ServerSettings {
   /**
-   * How long a newly elected master waits for the last leader's agents before it calls them unreachable. The real one
-   * waits for `agent_reregister_timeout`, which can't be less than ten minutes.
+   * How long a newly elected master waits for the last leader's agents before it marks them unreachable. Upstream waits
+   * for `agent_reregister_timeout`, which can't be less than ten minutes.
    */
   agentReturnMs: number;
   /** Whether an agent probes a new task before the default delay of its health check has passed. */
   earlyHealthChecks: boolean;
-  /** Origins of the web pages that may read masters and agents by JSONP. The real ones answer every page. */
+  /** The origins of the web pages that may read masters and agents by JSONP. Upstream allows every page. */
   jsonpPages: readonly string[];
   /** The URL of the node's console, to which browsers are sent. */
   consolePage: string;
-  /** The laptop's `host:port` for services that have other addresses in their cluster, by these. */
+  /** Maps a service's `host:port` in the cluster to the one on the host machine, where the two differ. */
   published: Readonly<Record<string, string>>;
   /** How tasks that run as processes resolve the cluster's names: by nameservers on port 53, or else by a hosts file. */
   nameservers: readonly string[];
@@ -31,11 +31,13 @@ export interface ServerSettings {
   node: string;
   /** The node's network, and the only one of BRIDGE tasks. */
   network: string;
-  /** The container whose network namespace is the node's, and which has this agent and HOST tasks in it. */
+  /**
+   * The container that owns the node's network namespace. The agent and tasks on the HOST network share that namespace.
+   */
   nodeContainer: string;
   /** The host ports that Marathon gives only to apps that name them. Upstream may give them to any app. */
   fixedPorts: readonly number[] | undefined;
-  /** Those of an agent's budgets that differ from the defaults. */
+  /** The agent's disk budgets that differ from the defaults. */
   budgets: Partial<Budgets>;
 }
 
@@ -61,13 +63,16 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
 };
 const names = Object.keys(variables) as (keyof ServerSettings)[];
 
+function formatSetting(value: unknown): string {
+  if (Array.isArray(value)) return value.join(' ');
+  return typeof value === 'object' ? JSON.stringify(value) : String(value);
+}
+
 export function toVariables(settings: Partial<ServerSettings>): Record<string, string> {
   return Object.fromEntries(
     names.flatMap((name) => {
       const value = settings[name];
-      if (value === undefined) return [];
-      const text = Array.isArray(value) ? value.join(' ') : typeof value === 'object' ? JSON.stringify(value) : value;
-      return [[variables[name][0], String(text)]];
+      return value === undefined ? [] : [[variables[name][0], formatSetting(value)]];
     }),
   );
 }

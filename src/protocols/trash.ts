@@ -13,28 +13,31 @@ export const trashPath = '/devcluster/trash';
 
 /** What the embedded Marathon adds to a DESTROY operation, as JSON. */
 export interface RemovalNote {
-  /** Milliseconds since 1970; the same for all volumes that an app lost together. */
+  /** Milliseconds since 1970. All volumes that an app lost together have the same time. */
   removedAt: number;
-  /** How many these are, on all nodes. */
+  /** How many volumes the app lost together, on all nodes. */
   volumes: number;
-  /** Of the app or pod, as Marathon's API shows it. */
+  /** The definition of the app or pod, as Marathon's API shows it. */
   definition?: object | undefined;
 }
 
-/** One volume. Only `removedAt` is known of the note if another framework, or an older Marathon, destroyed it. */
+/**
+ * One volume in the trash. If another framework or an older Marathon destroyed it, `removedAt` is the only field of the
+ * `RemovalNote` that is known.
+ */
 export interface TrashEntry extends Partial<RemovalNote> {
   id: string;
-  /** Its persistence id. */
+  /** The volume's persistence id. */
   volume: string;
-  /** The id of Marathon's instance that had it. */
+  /** The id of the Marathon instance that had the volume. */
   instance: string;
   reason: 'removed' | 'replaced';
   removedAt: number;
   /** When the age limit began to count. */
   trashedAt: number;
-  /** 0 for an empty volume; absent until it is measured. */
+  /** The size is 0 for an empty volume, and absent until it is measured. */
   bytes?: number | undefined;
-  /** Until this time it is not evicted, because a hint has told the user how to get it back. */
+  /** The entry isn't evicted before this time, because a hint has told the user how to get it back. */
   keptUntil?: number | undefined;
   /** Set from the start of a restore to its end. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
@@ -42,7 +45,7 @@ export interface TrashEntry extends Partial<RemovalNote> {
 
 export interface RestoreMark {
   startedAt: number;
-  /** How many instances run afterwards. */
+  /** How many instances run after the restore. */
   instances: number;
   /** The persistence id of the volume that has the entry's data now. */
   into?: string | undefined;
@@ -57,6 +60,6 @@ export interface TrashContent {
 export interface Swap {
   /** The persistence id of a volume that no task uses. */
   volume: string;
-  /** For the entry with its present data. */
+  /** The note for the new entry that receives the volume's present data. */
   replaced: RemovalNote;
 }

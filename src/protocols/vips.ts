@@ -28,7 +28,7 @@ export interface Vip {
   /** The full DNS name, or an IP address. For an invalid label, it is the label's value. */
   host: string;
   port: number;
-  /** The ports that receive its connections. */
+  /** The ports that receive the VIP's connections. */
   backends: LabelledPort[];
   route: VipRoute;
 }
@@ -123,7 +123,7 @@ export function planVips(ports: readonly LabelledPort[], options: VipOptions): V
       return vips.map((vip) => ({ ...vip, route: unserved(vip.port === 0 ? 'INVALID_LABEL' : 'IP_ADDRESS') }));
     const direct = findDirectRoute(vips);
     if (direct) return vips.map((vip) => ({ ...vip, route: direct }));
-    // A name has one set of addresses for all its ports, so it gets the one that serves more of them.
+    // A name has one set of addresses for all its ports, so it gets the route that serves more of those ports.
     const balanced = vips.map((vip) => ({ ...vip, route: routeThroughBalancer(vip, usage, options) }));
     const atTasks = vips.filter((vip) => isReachableAt('taskPort', vip, vips));
     if (balanced.filter(({ route }) => route.via === 'balancer').length > atTasks.length) return balanced;
@@ -153,7 +153,7 @@ const isNamed = ({ host, port }: DeclaredVip): boolean => port > 0 && host.endsW
 
 const unserved = (code: keyof typeof reasons): VipRoute => ({ via: 'none', code, reason: reasons[code] });
 
-/** The route by DNS alone, if it serves all ports of a name. */
+/** Returns a route that needs only DNS, if such a route serves all ports of the name. */
 function findDirectRoute(vips: readonly DeclaredVip[]): VipRoute | undefined {
   if (vips.every((vip) => isReachableAt('taskPort', vip, vips))) return { via: 'dns', address: 'task' };
   if (vips.every((vip) => isReachableAt('hostPort', vip, vips))) return { via: 'dns', address: 'agent' };

@@ -2,9 +2,10 @@
 export const balancerPorts = { http: 80, https: 443, admin: 9090, appId: 9091 } as const;
 
 /**
- * The addresses of `marathon-lb.marathon.mesos` for the tasks of one node. Every node has a load balancer, but gives up
- * the ports that its tasks have. The own node is preferred, since it can't be lost while the asking task lives.
- * @param agents each with the host ports of its tasks
+ * Selects the addresses of `marathon-lb.marathon.mesos` for the tasks of one node. Every node has a load balancer, but
+ * the balancer gives up the ports that the node's tasks have. The tasks' own node is preferred, since it can't be lost
+ * while the querying task runs.
+ * @param agents all agents, each with the host ports of its tasks
  */
 export function selectBalancerAddresses(
   ownAddress: string,

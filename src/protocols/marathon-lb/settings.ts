@@ -2,15 +2,15 @@
 export interface BalancerSettings {
   /** The node's address in the cluster. */
   address: string;
-  /** Where it reports its `BalancerHealth`. */
+  /** The port on which the balancer reports its `BalancerHealth`. */
   statusPort: number;
-  /** Where it serves browsers, with and without TLS, by names below `domain`, which is `<cluster>.localhost`. */
+  /** Where the balancer serves browsers, with and without TLS, by names below `domain` (`<cluster>.localhost`). */
   browsers: { host: string; port: number; domain: string };
   /** marathon-lb's own ports. Without them, the node opens no service ports either: another node has its address. */
   ports?: { http: number; https: number; admin: number; appId: number };
-  /** Ports that it leaves to the cluster's servers or to apps. */
+  /** The ports that the balancer leaves to the cluster's servers or to apps. */
   reservedPorts: readonly number[];
-  /** Base URLs, the nearest first. */
+  /** The base URLs of Marathon, the nearest first. */
   marathon: readonly string[];
   /** The address from which the host machine's connections arrive. Without it, any connection may be from there. */
   gateway?: string;
@@ -19,9 +19,9 @@ export interface BalancerSettings {
   /** Whether the first address that a container reports can be reached from the nodes. */
   reachesContainers: boolean;
   servesVips: boolean;
-  /** How long an app or a TCP connection may be silent. Without it, there is no limit. */
+  /** The idle timeout for an app's response or a TCP connection. Without it, there is no limit. */
   silenceMs?: number;
-  /** Where it keeps its key and certificate. */
+  /** The file in which the balancer keeps its key and certificate. */
   certificateFile: string;
 }
 

@@ -4,12 +4,15 @@ import type { PathId, Timestamp } from './types.ts';
 /** The embedded Marathon's record of what happened: GET reads it by an {@link ActivityQuery}, DELETE clears `app`. */
 export const activityPath = '/devcluster/activity';
 
-/** Where the embedded agent answers `{"line"}` with the most informative of a task's last lines, without secrets. */
+/**
+ * The embedded agent's route that responds with `{"line"}`: the most informative of a task's last lines, without
+ * secrets.
+ */
 export const lastLinePath = '/devcluster/last-line';
 
 /**
- * A query parameter for PUT of apps and pods, which upstream ignores: the change restores an earlier definition, with
- * labels for other files than that ran. Only the record uses it.
+ * A query parameter for PUT of apps and pods, which upstream ignores. It says that the change restores an earlier
+ * definition, but not the files that ran with it, so the labels name other files. Only the activity record uses it.
  */
 export const definitionRollbackParameter = 'devclusterRollback';
 
@@ -23,7 +26,7 @@ export const purposeParameter = 'devclusterPurpose';
 export interface ChangeActivity {
   type: 'deployment' | 'rollback' | 'restart' | 'scaling' | 'removal';
   app: PathId;
-  /** The app's `lastConfigChangeAt`, which versions share that only differ in the number of instances. */
+  /** The app's `lastConfigChangeAt`. Versions that differ only in the number of instances have the same one. */
   version: Timestamp;
   instances?: number;
   commit?: string;
@@ -32,7 +35,7 @@ export interface ChangeActivity {
   /** The app's new version, if it is only an intermediate step of `trash restore`. */
   interimVersion?: Timestamp;
   deployment?: string;
-  /** As Marathon reports it; absent if unknown. */
+  /** The deployment's state as Marathon reports it. It is absent if unknown. */
   state?: 'running' | 'succeeded' | 'cancelled';
   /** Why this version is known to have failed, whatever Marathon reported. */
   failure?: string;
@@ -40,7 +43,7 @@ export interface ChangeActivity {
   hasWorked?: true;
 }
 
-/** Something that happened to tasks, `count` times since `firstAt`. The task is the last one of them. */
+/** Something that happened to an app's tasks `count` times since `firstAt`. `taskId` names the last of these tasks. */
 interface TaskActivity {
   app: PathId;
   /** As in {@link ChangeActivity}. */
@@ -87,7 +90,7 @@ export type ActivityEntry = ActivityContent & {
   id: number;
   /** Greater than all earlier ones whenever an entry is added or updated. */
   revision: number;
-  /** For repeats, the last time. */
+  /** When it happened. For a repeated event, this is the last time. */
   at: Timestamp;
 };
 

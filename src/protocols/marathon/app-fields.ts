@@ -13,8 +13,8 @@ export interface AppField {
 }
 
 /**
- * In the order of the API's JSON. The defaults inside of a field, such as a health check's, are in
- * definition/schema.ts. Source: app.raml and state/AppDefinition.scala of Marathon.
+ * The fields of an app, in the order of the API's JSON. The defaults inside of a field, such as a health check's, are
+ * in definition/schema.ts. Source: app.raml and state/AppDefinition.scala of Marathon.
  */
 export const appFields = {
   acceptedResourceRoles: { default: ['*'], unordered: true },
@@ -57,7 +57,7 @@ export const appFields = {
 /** Fields of earlier releases, which are accepted and converted to the current ones. */
 export const legacyAppFields = ['ipAddress', 'ports', 'storeUrls', 'uris'] as const;
 
-/** Fields of Marathon's answers that aren't a part of the definition. */
+/** The fields of an app in Marathon's responses that aren't a part of its definition. */
 export const answerOnly: ReadonlySet<string> = new Set([
   'version',
   'versionInfo',

@@ -1,4 +1,4 @@
-/** The values of those fields of apps and pods that have only a few, in the order in which errors list them. */
+/** The allowed values of the enumerated fields of apps and pods, in the order in which errors list them. */
 export const choices = {
   constraintOperator: ['UNIQUE', 'CLUSTER', 'GROUP_BY', 'LIKE', 'UNLIKE', 'MAX_PER', 'IS'],
   containerType: ['MESOS', 'DOCKER'],

@@ -5,11 +5,15 @@ import type { Constraint } from './types.ts';
 
 /** Rounds to at most three decimals, ties to even, without trailing zeros. */
 export function formatScalar(value: number): string {
-  const shifted = value * 1000;
-  const floor = Math.floor(shifted);
-  const isHalf = Math.abs(shifted - floor - 0.5) < 1e-9;
-  const thousandths = isHalf ? (floor % 2 === 0 ? floor : floor + 1) : Math.round(shifted);
+  const thousandths = roundHalfToEven(value * 1000);
   return String(thousandths === 0 ? 0 : thousandths / 1000);
+}
+
+function roundHalfToEven(value: number): number {
+  const floor = Math.floor(value);
+  const isHalf = Math.abs(value - floor - 0.5) < 1e-9;
+  if (!isHalf) return Math.round(value);
+  return floor % 2 === 0 ? floor : floor + 1;
 }
 
 export function attributeText(attribute: Attribute): string {

@@ -1,6 +1,6 @@
 import type { MarathonEventType } from './types.ts';
 
-/** All types of events, for checks; the compiler reports one that is missing. */
+/** The event types at run time. They are keys of a record, so that the compiler reports a missing one. */
 const known: Readonly<Record<MarathonEventType, true>> = {
   api_post_event: true,
   status_update_event: true,

@@ -1,9 +1,9 @@
 import { type HttpCall, httpJson } from '../../support/http-client.ts';
 
 /**
- * `host:port` of the leading Marathon, according to the server of an event stream.
- * @param url of the event stream
- * @param call the settings of the request for it
+ * Asks the server of an event stream for the `host:port` of the leading Marathon.
+ * @param url the URL of the event stream
+ * @param call the settings with which the stream was requested
  */
 export async function findMarathonLeader(url: string, call: HttpCall): Promise<string | undefined> {
   const { headers, maxRedirects: _, ...rest } = call;

@@ -8,7 +8,7 @@ export interface TaskContext {
   readonly config: ModelConfig;
   readonly taskId: string;
   readonly random: () => number;
-  /** Whether the app's top-level group enforces its role; one of the task's variables has it. */
+  /** Whether the app's top-level group enforces its role. The task gets this as MARATHON_APP_ENFORCE_GROUP_ROLE. */
   readonly enforceRole: boolean;
 }
 
@@ -89,7 +89,7 @@ function portVariables(
   return variables;
 }
 
-/** The variables of the definition; the agent resolves secrets. */
+/** Converts the definition's own variables. Secrets stay references, which the agent resolves. */
 export function ownVariables(env: AppDefinition['env'], secrets: AppDefinition['secrets']): EnvironmentVariable[] {
   return Object.entries(env).flatMap(([name, value]): EnvironmentVariable[] => {
     if (typeof value === 'string') return [{ name, value }];

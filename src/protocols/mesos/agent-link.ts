@@ -10,12 +10,13 @@ import type {
 } from './types.ts';
 
 /**
- * The private connection between an embedded agent and the leading embedded master, which works like the public
- * scheduler API. The agent POSTs a SUBSCRIBE to `agentLinkPath` on the master's own port and keeps the answer open, a
- * RecordIO stream of `MasterMessage`s (JSON); when the stream ends, the connection is lost. Other messages of the agent
- * are further POSTs of one `AgentMessage` each, answered with 202, with the header `agentStreamHeader` from the
- * SUBSCRIBE's answer. A master that doesn't know the stream answers 403, and the agent subscribes again. A master that
- * isn't leading answers 307 as everywhere else.
+ * The private protocol between an embedded agent and the leading embedded master, which works like the public scheduler
+ * API. The agent POSTs a SUBSCRIBE to `agentLinkPath` on the master's own port and keeps the response open. That
+ * response is a RecordIO stream of `MasterMessage`s (JSON); when the stream ends, the connection is lost.
+ *
+ * The agent sends every other `AgentMessage` in a POST of its own, with the `agentStreamHeader` from the SUBSCRIBE's
+ * response, and gets a 202. A master that doesn't know the stream responds with 403, and the agent subscribes again. A
+ * master that isn't leading responds with 307, as on all its routes.
  */
 export const agentLinkPath = '/internal/agent';
 export const agentStreamHeader = 'devcluster-agent-stream';
@@ -51,12 +52,15 @@ export type AgentMessage =
       frameworks: FrameworkInfo[];
     }
   | { type: 'PONG' }
-  /** To be forwarded to the framework. It has a `uuid`, and the framework's ACKNOWLEDGE is sent to the agent. */
+  /**
+   * The master forwards the status to the framework. The status has a `uuid`, and the framework's ACKNOWLEDGE goes back
+   * to the agent.
+   */
   | { type: 'UPDATE'; framework_id: Value; status: TaskStatus }
   | { type: 'EXECUTOR_EXITED'; framework_id: Value; executor_id: Value; status: number }
   /** From a custom executor to its framework. */
   | { type: 'MESSAGE'; framework_id: Value; executor_id: Value; data: string }
-  /** The answer to RECONCILE_TASKS: tasks that the agent doesn't know. */
+  /** The response to RECONCILE_TASKS lists the tasks that the agent doesn't know. */
   | { type: 'UNKNOWN_TASKS'; framework_id: Value; task_ids: Value[] }
   | { type: 'UNSUBSCRIBE' };
 
@@ -73,8 +77,8 @@ export type MasterMessage =
   | { type: 'RECONCILE_TASKS'; framework_id: Value; task_ids: Value[] }
   | { type: 'UPDATE_FRAMEWORK'; framework: FrameworkInfo }
   /**
-   * The agent's total resources from now on, to be checkpointed with their reservations and volumes. `removal` is the
-   * `RemovalNote` of those that were destroyed, as JSON.
+   * The agent's total resources from now on, which it checkpoints with their reservations and volumes. `removal` is the
+   * `RemovalNote` of the destroyed volumes, as JSON.
    */
   | { type: 'CHECKPOINT_RESOURCES'; resources: Resource[]; removal?: string }
   /** The agent was marked as gone, and must end all its tasks and itself. */

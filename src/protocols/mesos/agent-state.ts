@@ -3,7 +3,7 @@ export interface AgentTasks {
   frameworks?: { executors?: { tasks?: { id: string; state: string }[] }[] }[];
 }
 
-/** The ids of the tasks that run on an agent. Masters and frameworks learn of their ends only later. */
+/** Lists the tasks that run on an agent. The agent knows that a task has ended before masters and frameworks do. */
 export function listRunningTaskIds({ frameworks = [] }: AgentTasks): string[] {
   return frameworks
     .flatMap(({ executors = [] }) => executors)

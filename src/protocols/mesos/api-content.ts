@@ -1,3 +1,4 @@
+/** Content negotiation for the Mesos v1 HTTP APIs of the embedded master and agent: JSON or protobuf. */
 import { type HttpAnswer, HttpError, type HttpRequest } from '../../support/http-server.ts';
 import { fromJson, JsonFormError, parseJsonBody } from './json-form.ts';
 import { fromProtobuf, ProtobufError, toProtobuf } from './protobuf-form.ts';
@@ -13,7 +14,7 @@ export interface Encoding {
 
 export const jsonEncoding: Encoding = { contentType: jsonType, encode: (message) => JSON.stringify(message) };
 
-/** @throws HttpError 405 for another method, with the text of the real servers */
+/** @throws HttpError 405 for another method, with upstream's text */
 export function requireMethod(request: HttpRequest, method: string): void {
   if (request.method === method) return;
   throw new HttpError(
@@ -24,9 +25,9 @@ export function requireMethod(request: HttpRequest, method: string): void {
 }
 
 /**
- * The body of an API call, in JSON or protobuf.
- * @param name of the message in the schema
- * @throws HttpError with the status and text of the real servers
+ * Reads the body of an API call, in JSON or protobuf.
+ * @param name the name of the message in the schema
+ * @throws HttpError with upstream's status and text
  */
 export async function readCall<T>(request: HttpRequest, name: string): Promise<T> {
   const type = contentType(request);
@@ -59,9 +60,9 @@ function parseJson(text: string): unknown {
 }
 
 /**
- * The format of an answer: JSON if the client accepts it, else protobuf.
- * @param name of the answer's message in the schema
- * @param header Message-Accept for the records of a streamed answer, which has a media type of its own
+ * Chooses the encoding of a response: JSON if the client accepts it, else protobuf.
+ * @param name the name of the response's message in the schema
+ * @param header Message-Accept for the records of a streamed response, which has a media type of its own
  * @throws HttpError 406
  */
 export function acceptedEncoding(
@@ -76,7 +77,7 @@ export function acceptedEncoding(
   throw new HttpError(406, `Expecting '${header}' to allow '${protobufType}' or '${jsonType}'`);
 }
 
-/** An answer with status 200 and a message. */
+/** Builds a response with status 200 and the encoded message. */
 export function encodedAnswer({ contentType, encode }: Encoding, message: object): HttpAnswer {
   return { status: 200, headers: { 'Content-Type': contentType }, body: encode(message) };
 }

@@ -23,8 +23,8 @@ export function parseAttributes(text: string): Attribute[] {
 }
 
 /**
- * Why a text is invalid as the value of an attribute; undefined if it is valid. The real agent exits if it gets an
- * invalid one.
+ * Says why a text is invalid as the value of an attribute. The upstream agent exits if it gets an invalid value.
+ * @returns undefined if the text is valid
  */
 export function attributeFault(text: string): string | undefined {
   const value = withoutSpaces(text);

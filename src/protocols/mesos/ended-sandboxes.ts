@@ -1,7 +1,7 @@
 /**
- * Finds, measures and removes the sandboxes of ended executors. A task may leave millions of files, so other programs
- * walk through those: it would block this process's threads. None of them follows links, which is what persistent
- * volumes are in a sandbox.
+ * Finds, measures and removes the sandboxes of ended executors. A task may leave millions of files, and walking through
+ * them would block this process's threads, so `du`, `rm` and `find` do that. None of these programs follows symbolic
+ * links, which matters because a persistent volume is a link in the sandbox.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
@@ -13,7 +13,10 @@ import { messageOf, valueOr } from '../../support/errors.ts';
 /** How many paths to pass to one program. */
 const batchSize = 200;
 
-/** Parts of a list that `measure` and `removeSandboxes` can take at once. @throws the signal's reason */
+/**
+ * Splits a list into batches that `measure` and `removeSandboxes` can take at once.
+ * @throws the signal's reason
+ */
 export function* batchesOf<T>(list: readonly T[], signal: AbortSignal): Iterable<T[]> {
   for (let at = 0; at < list.length; at += batchSize) {
     signal.throwIfAborted();
@@ -21,7 +24,7 @@ export function* batchesOf<T>(list: readonly T[], signal: AbortSignal): Iterable
   }
 }
 
-/** @returns what a program has printed, and its first complaint if it has failed */
+/** @returns the program's stdout and, if it has failed, the first line of its stderr */
 function run([program = '', ...args]: readonly string[], signal: AbortSignal) {
   const env = { PATH: ['/usr/bin', '/bin', process.env.PATH].filter(Boolean).join(':'), LC_ALL: 'C' };
   return new Promise<{ printed: string; failure: string | undefined }>((resolve) => {
@@ -32,8 +35,9 @@ function run([program = '', ...args]: readonly string[], signal: AbortSignal) {
 }
 
 /**
- * All sandboxes in a work folder, under any id of the agent. There may be more than 100,000, for which asynchronous calls
- * take minutes on a busy machine; so they are synchronous, with a turn of the event loop between batches.
+ * Yields all sandboxes in a work folder, under any id of the agent. There may be more than 100,000, and asynchronous
+ * calls would take minutes for that many on a busy machine. So the calls are synchronous, and the event loop gets a
+ * turn between batches.
  */
 export async function* findSandboxes(workDir: string, signal: AbortSignal): AsyncIterable<string> {
   for (const agent of foldersIn(join(workDir, 'slaves')))
@@ -50,7 +54,7 @@ function foldersIn(folder: string): string[] {
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(folder, name));
 }
 
-/** The disk space of each folder in bytes, as far as it can be read. Those that don't exist are left out. */
+/** Measures each folder's disk usage in bytes, as far as it can be read. Folders that don't exist are left out. */
 export async function measure(directories: readonly string[], signal: AbortSignal): Promise<Map<string, number>> {
   const { printed } = await run(['du', '-skx', '--', ...directories], signal);
   const sizes = new Map<string, number>();
@@ -60,8 +64,8 @@ export async function measure(directories: readonly string[], signal: AbortSigna
 }
 
 /**
- * Removes sandboxes, except those in which something is mounted.
- * @returns why, for each one that is left
+ * Removes folders below `workDir`, such as sandboxes, except those in which something is mounted.
+ * @returns the reason for each folder that is left
  */
 export async function removeSandboxes(
   workDir: string,
@@ -83,7 +87,10 @@ export async function removeSandboxes(
   return left;
 }
 
-/** Only Linux lists its mounts in a file. Elsewhere there are no bind mounts, so `-xdev` stops at all of them. */
+/**
+ * On Linux, the caller has already excluded folders with mounts. Other systems have no bind mounts, so `-xdev` stops at
+ * every mount there.
+ */
 async function removeFolders(folders: readonly string[], signal: AbortSignal): Promise<void> {
   if (folders.length === 0) return;
   const command =
@@ -92,7 +99,10 @@ async function removeFolders(folders: readonly string[], signal: AbortSignal): P
   if (failure !== undefined) throw new Error(failure);
 }
 
-/** Only folders get new permissions: a file may be a hard link to one in a volume. */
+/**
+ * Makes folders writable, and then removes them. Files keep their permissions, since a file may be a hard link into a
+ * volume.
+ */
 async function removeReadOnly(folders: readonly string[], signal: AbortSignal): Promise<void> {
   if (folders.length === 0) return;
   signal.throwIfAborted();
@@ -104,7 +114,7 @@ async function removeReadOnly(folders: readonly string[], signal: AbortSignal): 
   await removeFolders(folders, signal);
 }
 
-/** The mount points below a folder, by its given path. Source: proc_pid_mountinfo(5). */
+/** Lists the mount points below a folder, as paths that begin with `folder`. Source: proc_pid_mountinfo(5). */
 async function mountsIn(folder: string): Promise<string[]> {
   if (process.platform !== 'linux') return [];
   const [real, table] = await Promise.all([realpath(folder), readFile('/proc/self/mountinfo', 'utf8')]);

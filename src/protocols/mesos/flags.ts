@@ -1,3 +1,4 @@
+/** Parses the command-line flags and MESOS_* variables of the embedded master and agent from tables of flags. */
 import { hostname as systemHostname } from 'node:os';
 import { messageOf } from '../../support/errors.ts';
 import { FlagError, parseDuration, parseFlags } from '../../support/flags.ts';
@@ -28,7 +29,7 @@ export function optional<T>(name: string, parse: (text: string) => T): Flag<T | 
   return { name, read: (text) => (text === undefined ? undefined : named(name, () => parse(text))) };
 }
 
-/** For a secret, or the path of one. */
+/** Hides a flag from /flags, because its value is a secret or the path of one. */
 export const hidden = <T>(row: Flag<T>): Flag<T> => ({ ...row, hidden: true });
 
 export const isOn = (text: string) => text === 'true';
@@ -41,7 +42,11 @@ export function json<T>(text: string): T {
   }
 }
 
-/** Flags that are only accepted and shown, so that one command line also works for the real program: `name[=default]`. */
+/**
+ * Declares flags that have no effect here. They are accepted and listed in /flags, so that one command line also works
+ * for the upstream program.
+ * @param list words of the form `name` or `name=default`
+ */
 export function ignored(list: string, options: { hidden?: true } = {}): FlagTable {
   const rows = list
     .trim()
@@ -84,10 +89,16 @@ export function readMesosFlags(argv: readonly string[], env: Readonly<Record<str
   return {
     /** The values from arguments and variables, without defaults. */
     given,
-    /** The values of one of the tables. @throws FlagError */
+    /**
+     * Parses the values of the flags in one of the tables.
+     * @throws FlagError
+     */
     read,
     common: { ...rest, ip, hostname: hostname ?? (hostnameLookup ? systemHostname() : ip) },
-    /** The flags as in /flags, sorted. @param computed defaults that depend on the machine */
+    /**
+     * Formats all flags for /flags, sorted by name.
+     * @param computed defaults that depend on the machine
+     */
     shown(computed: Readonly<Record<string, string>> = {}): Record<string, string> {
       const entries = rows.flatMap(({ name, fallback, hidden }) => {
         const value = given[name] ?? computed[name] ?? fallback;

@@ -4,9 +4,9 @@ import { valueOr } from '../../support/errors.ts';
 import { isAlive, type ProcessIdentity } from '../../support/process.ts';
 
 /**
- * The first processes of tasks that run as another user than their agent. Each has an empty file, named by pid and
- * start time, in a folder that only the agent's user can write. The records in the sandboxes can't be trusted for this:
- * the tasks' users own them, and their other processes could change them.
+ * An agent registers here the session leaders of "foreign" tasks, which run as another user than the agent. Each leader
+ * has an empty file, named by pid and start time, in a folder that only the agent's user can write. The records in the
+ * sandboxes can't be trusted for this: the tasks' users own them, and their other processes could change them.
  */
 const folderIn = (metaFolder: string) => join(metaFolder, 'foreign-tasks');
 
@@ -18,7 +18,7 @@ export function noteForeignTask(metaFolder: string, leader: ProcessIdentity): vo
   writeFileSync(join(folder, `${leader.pid}.${leader.startTime}`), '');
 }
 
-/** Those that are still running. */
+/** Lists the registered leaders that are still running. */
 export function foreignTasks(metaFolder: string): ProcessIdentity[] {
   return valueOr(() => readdirSync(folderIn(metaFolder)).map(parse).filter(isAlive), []);
 }

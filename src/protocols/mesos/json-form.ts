@@ -1,6 +1,7 @@
+import { isObject } from '../../support/is-object.ts';
 import { type Field, messageType, type Scalar } from './schema.ts';
 
-/** The JSON isn't a valid message of this type; the text is Mesos' answer. */
+/** The JSON isn't a valid message of the expected type. The error's text is the one that Mesos responds with. */
 export class JsonFormError extends Error {}
 
 /**
@@ -93,12 +94,12 @@ function readScalar(field: Field, scalar: Scalar, given: unknown): string | numb
 }
 
 function refuse(field: Field, given: unknown): JsonFormError {
-  const kind = Array.isArray(given) ? 'array' : given === null ? 'null' : typeof given;
-  return new JsonFormError(`Not expecting a JSON ${kind} for field '${field.name}'`);
+  return new JsonFormError(`Not expecting a JSON ${jsonTypeOf(given)} for field '${field.name}'`);
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+function jsonTypeOf(value: unknown): string {
+  if (value === null) return 'null';
+  return Array.isArray(value) ? 'array' : typeof value;
 }
 
 /**

@@ -1,4 +1,10 @@
+/**
+ * How Mesos masters announce themselves in ZooKeeper (zk:// URLs, MasterInfo znodes), and how others find the leader
+ * there.
+ */
+
 import type { Clock } from '../../support/clock.ts';
+import { isObject } from '../../support/is-object.ts';
 import type { Logger } from '../../support/logger.ts';
 import { bySequence, followChildren, followLeader, type LeaderFollower } from '../zookeeper/children.ts';
 import { openAcl, readableAcl, type ZooKeeperClient } from '../zookeeper/client-types.ts';
@@ -68,9 +74,7 @@ export function toMasterInfo({ id, ip, port, hostname, version }: MasterIdentity
 /** A MasterInfo as in its znode: JSON with sorted keys. */
 export function encodeMasterInfo(info: MasterInfo): string {
   return JSON.stringify(info, (_key, value: unknown) =>
-    value && typeof value === 'object' && !Array.isArray(value)
-      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : value,
+    isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,
   );
 }
 
@@ -111,7 +115,7 @@ export function masterAddress(info: MasterInfo): { ip: string; hostname: string;
 }
 
 export interface LeaderDetectorOptions {
-  /** The caller must close it. */
+  /** The caller must close the client. */
   client: ZooKeeperClient;
   /** The masters' group, e.g. `/mesos`. */
   path: string;
@@ -119,7 +123,7 @@ export interface LeaderDetectorOptions {
   log: Logger;
 }
 
-/** Undefined after a session expired; a lost connection alone doesn't change it. */
+/** Its `leader` is undefined after the session has expired. A lost connection alone doesn't change the leader. */
 export type LeaderDetector = LeaderFollower<MasterInfo>;
 
 /**
@@ -135,8 +139,9 @@ export function createLeaderDetector(options: LeaderDetectorOptions): LeaderDete
 }
 
 /**
- * Follows all masters: `[0]` leads, the others follow in the order in which they joined. Empty: there are none, or they
- * aren't known (the session expired). Invalid members are left out; if the first one is invalid, nobody leads.
+ * Watches all masters in ZooKeeper. The first in the list leads, and the others follow in the order in which they
+ * joined. The list is empty if there are no masters, or if the session has expired. Invalid members are left out; if
+ * the first member is invalid, nobody leads.
  */
 export function followMasters(options: LeaderDetectorOptions & { onChange(masters: readonly MasterInfo[]): void }): {
   close(): void;

@@ -1,3 +1,7 @@
+/**
+ * The transport of libprocess, Mesos' actor library, which frameworks use through the native driver: one-way messages
+ * as HTTP POSTs.
+ */
 import type { ServerResponse } from 'node:http';
 import type { HttpRequest } from '../../support/http-server.ts';
 import type { Network } from '../../support/network.ts';
@@ -20,11 +24,11 @@ export function formatProcess({ id, ip, port }: Process): string {
 }
 
 /**
- * The sender of a message. It sends all messages over this connection, and takes its end for the end of the receiver;
- * so the connection is kept open, however long it is idle.
+ * Returns the sender of a message, and turns off the connection's idle timeout. The sender uses this one connection for
+ * all its messages, and would conclude from its end that the receiver is gone.
  */
 export function senderOf({ headers, raw }: HttpRequest, response: ServerResponse): Process | undefined {
-  // With each answer, Node.js sets the timeout for idle connections again.
+  // Node.js sets the idle timeout again after each response.
   response.once('finish', () => raw.socket.setTimeout(0));
   const from = headers['libprocess-from'] ?? headers['user-agent']?.replace(/^libprocess\//, '');
   return parseProcess(String(from));
@@ -34,13 +38,13 @@ export function senderOf({ headers, raw }: HttpRequest, response: ServerResponse
 export interface ProcessLink {
   /** @param name of the message, `mesos.internal.…` */
   send(name: string, body: Buffer): void;
-  /** Closes it when everything was sent. */
+  /** Closes the connection when everything was sent. */
   end(): void;
   readonly closed: boolean;
 }
 
 /**
- * Each message is a POST to the receiver's path, and names its sender. Source:
+ * Connects to a process. Each message is a POST to the receiver's path, and names its sender. Source:
  * 3rdparty/libprocess/src/{process.cpp,encoder.hpp} of Apache Mesos.
  * @param from the sender's own id
  * @param onClose called once, also after `end`
@@ -52,7 +56,7 @@ export function linkProcess(
   onClose: () => void,
 ): ProcessLink {
   const socket = network.connect(port, ip);
-  // Some processes answer each message with an empty 202.
+  // Some processes respond to each message with an empty 202, which is discarded.
   socket.resume();
   socket.on('error', () => {});
   socket.once('close', onClose);

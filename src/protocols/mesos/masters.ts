@@ -18,7 +18,7 @@ export interface Masters {
   readonly redirect: boolean;
   /** Called at each change of the leader. */
   onChange(listener: () => void): Cancel;
-  /** Reports that this master didn't answer; with a fixed list, the next one is tried. */
+  /** Reports that `leader` didn't respond. With a fixed list of masters, the next one is then tried. */
   failed(): void;
   close(): Promise<void>;
 }

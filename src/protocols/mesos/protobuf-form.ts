@@ -3,7 +3,7 @@ import { type Field, type MessageType, messageType, type Scalar } from './schema
 /** The bytes aren't a valid message of this type. */
 export class ProtobufError extends Error {}
 
-/** Deeper nesting is refused as an attack; only ContainerID contains messages of its own kind. */
+/** Deeper nesting is rejected as an attack. Only ContainerID contains messages of its own kind. */
 const maxDepth = 64;
 
 const wireTypes = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
@@ -15,26 +15,28 @@ const wireTypes = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
  * @throws ProtobufError
  */
 export function fromProtobuf<T>(name: string, bytes: Buffer): T {
-  return decodeMessage(messageType(name), createReader(bytes), 0) as T;
+  return decodeMessage(messageType(name), createReader(bytes, 0)) as T;
 }
 
 interface Reader {
   readonly bytes: Buffer;
   at: number;
+  /** How many messages enclose these bytes. */
+  readonly depth: number;
 }
 
-function createReader(bytes: Buffer): Reader {
-  return { bytes, at: 0 };
+function createReader(bytes: Buffer, depth: number): Reader {
+  return { bytes, at: 0, depth };
 }
 
-function decodeMessage(type: MessageType, reader: Reader, depth: number): Record<string, unknown> {
-  if (depth > maxDepth) throw new ProtobufError('messages are nested too deeply');
+function decodeMessage(type: MessageType, reader: Reader): Record<string, unknown> {
+  if (reader.depth > maxDepth) throw new ProtobufError('messages are nested too deeply');
   const message: Record<string, unknown> = {};
   while (reader.at < reader.bytes.length) {
     const tag = Number(readVarint(reader));
     const wire = tag & 7;
     const field = type.byNumber.get(tag >>> 3);
-    if (field) readField(message, field, wire, reader, depth);
+    if (field) readField(message, field, wire, reader);
     else skip(reader, wire);
   }
   for (const field of type.fields.values()) {
@@ -46,53 +48,52 @@ function decodeMessage(type: MessageType, reader: Reader, depth: number): Record
   return message;
 }
 
-function readField(message: Record<string, unknown>, field: Field, wire: number, reader: Reader, depth: number): void {
+function readField(message: Record<string, unknown>, field: Field, wire: number, reader: Reader): void {
   if (field.label === 'map') {
-    const entry = readMapEntry(field, readBytes(reader, wire), depth);
+    const entry = readMapEntry(field, createReader(readBytes(reader, wire), reader.depth));
     if (typeof message[field.name] !== 'object') message[field.name] = {};
     const map = message[field.name] as Record<string, unknown>;
     Object.defineProperty(map, entry.key, { value: entry.value, enumerable: true, configurable: true, writable: true });
     return;
   }
   if (field.label !== 'repeated') {
-    const value = readValue(field, wire, reader, depth);
+    const value = readValue(field, wire, reader);
     if (value !== undefined) message[field.name] = value;
     return;
   }
   const list = (message[field.name] ??= []) as unknown[];
   const packed = wire === wireTypes.bytes && wireTypeOf(field) !== wireTypes.bytes;
   if (!packed) {
-    const value = readValue(field, wire, reader, depth);
+    const value = readValue(field, wire, reader);
     if (value !== undefined) list.push(value);
     return;
   }
-  const inner = createReader(readBytes(reader, wire));
+  const inner = createReader(readBytes(reader, wire), reader.depth);
   while (inner.at < inner.bytes.length) {
-    const value = readValue(field, wireTypeOf(field), inner, depth);
+    const value = readValue(field, wireTypeOf(field), inner);
     if (value !== undefined) list.push(value);
   }
 }
 
-function readMapEntry(field: Field, bytes: Buffer, depth: number): { key: string; value: unknown } {
-  const reader = createReader(bytes);
+function readMapEntry(field: Field, reader: Reader): { key: string; value: unknown } {
   let key = '';
   let value: unknown;
-  while (reader.at < bytes.length) {
+  while (reader.at < reader.bytes.length) {
     const tag = Number(readVarint(reader));
     if (tag >>> 3 === 1) key = readBytes(reader, tag & 7).toString('utf8');
-    else if (tag >>> 3 === 2) value = readValue(field, tag & 7, reader, depth);
+    else if (tag >>> 3 === 2) value = readValue(field, tag & 7, reader);
     else skip(reader, tag & 7);
   }
   return { key, value };
 }
 
 /** @returns undefined for an unknown enum value */
-function readValue(field: Field, wire: number, reader: Reader, depth: number): unknown {
+function readValue(field: Field, wire: number, reader: Reader): unknown {
   const { type } = field;
   if (wire !== wireTypeOf(field)) throw new ProtobufError(`field '${field.name}' has the wire type ${wire}`);
   switch (type.kind) {
     case 'message':
-      return decodeMessage(messageType(type.message), createReader(readBytes(reader, wire)), depth + 1);
+      return decodeMessage(messageType(type.message), createReader(readBytes(reader, wire), reader.depth + 1));
     case 'enum':
       return type.values.names.get(Number(BigInt.asIntN(32, readVarint(reader))));
     case 'scalar':

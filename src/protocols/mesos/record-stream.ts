@@ -5,14 +5,14 @@ import type { Encoding } from './api-content.ts';
 /** The limit for data that the peer doesn't read, which is kept in memory. */
 export const maxPendingBytes = 64 << 20;
 
-/** The answer to a SUBSCRIBE: RecordIO records until either side ends it. */
+/** The response to a SUBSCRIBE, which carries RecordIO records until either side ends it. */
 export interface RecordStream {
   send(message: object): void;
-  /** Ends it properly, when everything was sent. */
+  /** Ends the response normally, when everything was sent. */
   end(): void;
   /**
-   * Resets the connection, as if this process had ended: this lets some clients distinguish a lost server from a
-   * finished answer.
+   * Resets the connection, as if this process had ended. That lets some clients tell a lost server from a finished
+   * response.
    */
   abort(): void;
   readonly closed: boolean;

@@ -39,38 +39,8 @@ export function isReserved(resource: Resource): boolean {
 export function refine(resource: Resource): Resource {
   const { name, type } = resource;
   if (typeof name !== 'string' || name === '') throw new ResourceError('Empty resource name');
-  const refined: Resource = { name, type };
-  switch (type) {
-    case 'SCALAR': {
-      const value = Number(resource.scalar?.value);
-      if (!resource.scalar || !Number.isFinite(value)) throw new ResourceError(`Invalid scalar resource: '${name}'`);
-      if (value < 0) throw new ResourceError('Invalid scalar resource: value < 0');
-      refined.scalar = { value: rounded(value) };
-      break;
-    }
-    case 'RANGES': {
-      if (!Array.isArray(resource.ranges?.range)) throw new ResourceError(`Invalid ranges resource: '${name}'`);
-      const ranges: ValueRange[] = [];
-      for (const { begin, end } of resource.ranges.range) {
-        const range = { begin: Number(begin), end: Number(end) };
-        if (!Number.isSafeInteger(range.begin) || !Number.isSafeInteger(range.end) || range.begin < 0)
-          throw new ResourceError(`Invalid ranges resource: '${name}'`);
-        if (range.begin > range.end) throw new ResourceError('Invalid ranges resource: begin > end');
-        ranges.push(range);
-      }
-      refined.ranges = { range: mergeRanges(ranges) };
-      break;
-    }
-    case 'SET': {
-      if (!Array.isArray(resource.set?.item)) throw new ResourceError(`Invalid set resource: '${name}'`);
-      const items = resource.set.item.map(String);
-      if (new Set(items).size !== items.length) throw new ResourceError('Invalid set resource: duplicated elements');
-      refined.set = { item: items };
-      break;
-    }
-    default:
-      throw new ResourceError(`Unsupported resource type for '${name}'`);
-  }
+  const refined: Resource = { name, type, ...refineValue(resource) };
+
   const reservations = refineReservations(resource);
   if (reservations.length > 0) refined.reservations = reservations;
   if (resource.allocation_info?.role) refined.allocation_info = { role: resource.allocation_info.role };
@@ -78,6 +48,37 @@ export function refine(resource: Resource): Resource {
   if (resource.revocable) refined.revocable = {};
   if (resource.shared) refined.shared = {};
   return refined;
+}
+
+/** Validates the one member that holds the value for the resource's type. */
+function refineValue({ name, type, scalar, ranges, set }: Resource): Pick<Resource, 'scalar' | 'ranges' | 'set'> {
+  switch (type) {
+    case 'SCALAR': {
+      const value = Number(scalar?.value);
+      if (!scalar || !Number.isFinite(value)) throw new ResourceError(`Invalid scalar resource: '${name}'`);
+      if (value < 0) throw new ResourceError('Invalid scalar resource: value < 0');
+      return { scalar: { value: rounded(value) } };
+    }
+    case 'RANGES':
+      if (!Array.isArray(ranges?.range)) throw new ResourceError(`Invalid ranges resource: '${name}'`);
+      return { ranges: { range: mergeRanges(ranges.range.map((range) => refineRange(name, range))) } };
+    case 'SET': {
+      if (!Array.isArray(set?.item)) throw new ResourceError(`Invalid set resource: '${name}'`);
+      const items = set.item.map(String);
+      if (new Set(items).size !== items.length) throw new ResourceError('Invalid set resource: duplicated elements');
+      return { set: { item: items } };
+    }
+    default:
+      throw new ResourceError(`Unsupported resource type for '${name}'`);
+  }
+}
+
+function refineRange(resourceName: string, { begin, end }: ValueRange): ValueRange {
+  const range = { begin: Number(begin), end: Number(end) };
+  if (!Number.isSafeInteger(range.begin) || !Number.isSafeInteger(range.end) || range.begin < 0)
+    throw new ResourceError(`Invalid ranges resource: '${resourceName}'`);
+  if (range.begin > range.end) throw new ResourceError('Invalid ranges resource: begin > end');
+  return range;
 }
 
 function refineReservations(resource: Resource): ReservationInfo[] {

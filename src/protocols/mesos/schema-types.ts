@@ -2,11 +2,11 @@ import { type EnumType, type Field, type MessageType, messageNames, messageType 
 
 const lineWidth = 120;
 
-/** The text of `messages.ts`: the schema table as types of the objects from `fromJson` and `fromProtobuf`. */
+/** Generates `messages.ts`, which has the TypeScript types of the objects from `fromJson` and `fromProtobuf`. */
 export function schemaTypes(): string {
   const messages = messagesInUse();
   const enums = new Map<string, EnumType>();
-  // The types of events are in their union.
+  // The enums of event types are skipped, because each event's union already lists them.
   for (const { fields } of messages)
     for (const { type } of fields.values())
       if (type.kind === 'enum' && !type.values.name.endsWith('.Event.Type')) enums.set(type.values.name, type.values);
@@ -19,8 +19,8 @@ export function schemaTypes(): string {
 }
 
 /**
- * The messages that need types: calls, events, drivers' messages, and their parts. Answers of the operator APIs are
- * created by views, and only checked against the table.
+ * Lists the messages that need types: calls, events, drivers' messages, and their parts. Responses of the operator APIs
+ * need none, since views create them and they are only checked against the table.
  */
 function messagesInUse(): MessageType[] {
   const all = messageNames();
@@ -61,18 +61,20 @@ function union(name: string, variants: readonly string[]): string {
 }
 
 function valueType({ label, type }: Field): string {
-  const item =
-    type.kind === 'message'
-      ? typeName(type.message)
-      : type.kind === 'enum'
-        ? typeName(type.values.name)
-        : scalarType(type.scalar);
-  return label === 'repeated' ? `${item}[]` : label === 'map' ? `Record<string, ${item}>` : item;
+  const item = elementType(type);
+  if (label === 'repeated') return `${item}[]`;
+  return label === 'map' ? `Record<string, ${item}>` : item;
+}
+
+function elementType(type: Field['type']): string {
+  if (type.kind === 'message') return typeName(type.message);
+  return type.kind === 'enum' ? typeName(type.values.name) : scalarType(type.scalar);
 }
 
 /** Bytes are base64 in the JSON form. */
 function scalarType(scalar: string): string {
-  return scalar === 'bool' ? 'boolean' : scalar === 'string' || scalar === 'bytes' ? 'string' : 'number';
+  if (scalar === 'bool') return 'boolean';
+  return scalar === 'string' || scalar === 'bytes' ? 'string' : 'number';
 }
 
 /** `scheduler.Call.Accept` → `SchedulerCallAccept` */

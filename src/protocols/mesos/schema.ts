@@ -1,3 +1,7 @@
+/**
+ * Parses the compact table of Mesos' protobuf messages (schema-table.ts) into descriptors for the JSON and protobuf
+ * codecs.
+ */
 import { enums as enumLines, messages as messageLines } from './schema-table.ts';
 
 export type Scalar = 'string' | 'bytes' | 'bool' | 'double' | 'float' | 'int32' | 'int64' | 'uint32' | 'uint64';
@@ -80,6 +84,14 @@ function enumType(name: string): EnumType | undefined {
   return type;
 }
 
+const labelsByMark: Readonly<Record<string, Field['label']>> = {
+  '!': 'required',
+  '*': 'repeated',
+  '+': 'repeated',
+  '%': 'map',
+};
+
+/** Parses a field in the notation of schema-table.ts, such as `task_id:1!TaskID`. */
 function parseField(word: string): Field {
   const match = /^(\w+):(\d+)([!*+%]?)([A-Za-z][\w.]*)(?:=(.*))?$/.exec(word);
   if (!match) throw new RangeError(`the schema has the malformed field '${word}'`);
@@ -95,7 +107,7 @@ function parseField(word: string): Field {
   return {
     name,
     number: Number(number),
-    label: mark === '!' ? 'required' : mark === '*' || mark === '+' ? 'repeated' : mark === '%' ? 'map' : 'optional',
+    label: labelsByMark[mark] ?? 'optional',
     type,
     ...(mark === '+' ? { neverAbsent: true as const } : {}),
     ...(declared === undefined ? {} : { default: defaultValue(type, declared) }),

@@ -1,7 +1,8 @@
 /**
- * devcluster's masters send this header with `/state`. A client that sends it back is answered when tasks, agents or
- * frameworks have changed since then, or after `longestWaitMs`; any other value is answered at once. The answer to such
- * a client lacks tasks and frameworks that have ended. Real masters don't know the header, and always send everything.
+ * The embedded masters send this header with `/state`, for long polling. A client that sends the value back gets its
+ * response when tasks, agents or frameworks have changed, or after `longestWaitMs`. With any other value, the response
+ * comes at once. A response to a request with this header omits the tasks and frameworks that have ended. Upstream
+ * masters don't know the header, and always send everything.
  */
 export const stateTagHeader = 'devcluster-state-tag';
 

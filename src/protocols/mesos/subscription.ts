@@ -1,4 +1,10 @@
+/**
+ * Keeps a streaming SUBSCRIBE request open with the leading master, across failures and elections. The embedded agent
+ * and the scheduler driver both build on it.
+ */
+
 import type { IncomingMessage } from 'node:http';
+import { computeBackoffDelay } from '../../support/backoff.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { messageOf } from '../../support/errors.ts';
 import { httpStream, keepsCredentials } from '../../support/http-client.ts';
@@ -25,7 +31,7 @@ export interface SubscriptionOptions<Message> {
   masters: Masters;
   /** The path that subscriptions are posted to. */
   path: string;
-  /** The header of the answer with the stream's id. */
+  /** The response header that has the stream's id. */
   idHeader: string;
   transport?: Transport | undefined;
   /** Creates the body for every attempt. */
@@ -44,15 +50,20 @@ export interface SubscriptionOptions<Message> {
 
 /** An open stream of messages from a master. */
 export interface MasterStream {
-  /** For the requests that belong to this stream. */
+  /** The id that further requests must send to show that they belong to this stream. */
   readonly id: string;
-  /** The master that answered, after redirects. */
+  /** The master that responded, after redirects. */
   readonly master: MasterAddress;
-  /** Call it when the master has accepted the subscription. The stream ends if it is silent for longer than this. */
+  /**
+   * Call this when the master has accepted the subscription. From then on, the stream ends after this long without
+   * data.
+   */
   accepted(silenceMs: number): void;
 }
 
-/** The subscription of an agent or a framework with the leading master, which is renewed whenever it breaks. */
+/**
+ * The subscription of an agent or a framework with the leading master. It subscribes again whenever the stream breaks.
+ */
 export interface Subscription {
   /** Undefined without a master. */
   readonly stream: MasterStream | undefined;
@@ -77,7 +88,7 @@ interface State<Message> {
   stream: OpenStream | undefined;
   attempt: AbortController | undefined;
   cancelRetry: Cancel;
-  /** Since a master accepted the subscription, or since the last change of the leader. */
+  /** The failed attempts since a master accepted the subscription, or since the leader last changed. */
   failures: number;
 }
 
@@ -115,7 +126,7 @@ function follow<M>(state: State<M>): void {
   const { leader } = state.options.masters;
   state.failures = 0;
   abandon(state);
-  // Without a leader, an open stream is kept until it breaks, as the real agent does.
+  // Without a leader, an open stream is kept until it breaks, as in the upstream agent.
   if (!leader || state.stream?.master.address === leader.address) return;
   drop(state, `${leader.address} leads now`);
   void connect(state);
@@ -147,8 +158,8 @@ function retryLater<M>(state: State<M>): void {
   const { clock, maxRetryMs, random } = state.options;
   abandon(state);
   if (state.closed) return;
-  // Between half and all of the limit, so that agents don't connect all at once.
-  const limit = Math.min(maxRetryMs, firstRetryMs * 2 ** Math.min(state.failures++, 30));
+  // The delay is between half and all of the limit, so that the agents don't all connect at once.
+  const limit = computeBackoffDelay({ firstMs: firstRetryMs, maxMs: maxRetryMs }, state.failures++);
   state.cancelRetry = clock.after(limit * (0.5 + random() / 2), () => void connect(state));
 }
 

@@ -6,13 +6,13 @@ import { identify, type ProcessIdentity, startTimeByPs } from '../../support/pro
 import { parseTaskRecord, type TaskRecord, taskRecordFile } from './task-record.ts';
 
 /**
- * Finds the tasks of an embedded agent by its work folder alone, so that they can be listed, paused or ended when the
- * agent is gone. There are two ways: by the records in the sandboxes, and by the sandbox variable in the processes'
- * environments.
+ * Finds the tasks of an embedded agent by the records in the sandboxes of its work folder, so that they can be listed,
+ * paused or ended when the agent is gone.
  */
 
 /**
- * A file in an agent's work folder: the agent was stopped together with its tasks, so these didn't end by themselves.
+ * This marker file in an agent's work folder says that the agent was stopped together with its tasks. At its next
+ * start, the agent then knows that the tasks didn't end by themselves.
  */
 const stopNote = join('meta', 'stopped-with-tasks');
 
@@ -21,7 +21,7 @@ export async function noteStop(workDir: string): Promise<void> {
   await writeFile(join(workDir, stopNote), '').catch(() => {});
 }
 
-/** Removes the note. @returns whether there was one; it is only valid for one start */
+/** Removes the stop marker, which is only valid for one start. @returns whether there was one */
 export async function takeStopNote(workDir: string): Promise<boolean> {
   return rm(join(workDir, stopNote))
     .then(() => true, ignoreMissing)
@@ -33,8 +33,9 @@ function ignoreMissing(error: unknown): void {
 }
 
 /**
- * Wrappers of older versions called ps in English and in the system's time zone, since tasks don't get our TZ.
- * @returns the leader as `identify` does; if it has ended, with a start time that no process has
+ * Converts a recorded identity to today's form. Outside of Linux, the task wrappers of older versions called `ps` in
+ * English and in the system's time zone, since tasks don't get our TZ.
+ * @returns the leader as `identify` does; if the leader has ended, with a start time that no process has
  */
 function identityOf(leader: ProcessIdentity): ProcessIdentity {
   const { pid, startTime, utc } = leader;

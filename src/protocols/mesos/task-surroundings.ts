@@ -3,10 +3,10 @@ import { basename, join } from 'node:path';
 import { type ProcessIdentity, parseEnvironment } from '../../support/process.ts';
 
 /**
- * The environment and the user that a running task was started with, for further commands in it. Linux shows the
- * environment to the task's user, but in a container not to root; macOS hides that of its own programs, such as the
- * shell around each task. So for tasks of other users, and for all on macOS, the agent keeps it in a file, beside the
- * task's secrets and removed with them.
+ * Reads the environment and the user that a running task was started with, in order to run further commands in the
+ * task. Linux shows a process's environment to its user, but in a container not to root. macOS hides the environment of
+ * its own programs, such as the shell around each task. So for other users' tasks, and for all tasks on macOS, the
+ * agent saves the environment in a file. That file is beside the task's secrets, and is removed with them.
  */
 export async function surroundingsOf(sandbox: string, { pid }: ProcessIdentity) {
   const kept = () => readFile(keptIn(secretsOf(sandbox)), 'utf8');
@@ -18,7 +18,7 @@ export async function surroundingsOf(sandbox: string, { pid }: ProcessIdentity) 
   return { environment: parseEnvironment(text), uid, gid };
 }
 
-/** @param secretsFolder of the task, which may not exist yet */
+/** @param secretsFolder the task's folder of secrets, which may not exist yet */
 export async function keepEnvironment(secretsFolder: string, environment: Record<string, string>): Promise<void> {
   await mkdir(secretsFolder, { recursive: true, mode: 0o700 });
   const text = Object.entries(environment).map(([name, value]) => `${name}=${value}\0`);
@@ -27,7 +27,10 @@ export async function keepEnvironment(secretsFolder: string, environment: Record
 
 const keptIn = (secretsFolder: string) => join(secretsFolder, 'environment');
 
-/** An agent's work folder has `slaves/…/runs/<container>`, in a group with `/containers/<container>`, and `meta`. */
+/**
+ * Derives the task's folder of secrets from its sandbox. The sandbox is `slaves/…/runs/<container>` in the agent's work
+ * folder, followed by `/containers/<container>` for a task in a group.
+ */
 function secretsOf(sandbox: string): string {
   const workDir = sandbox.replace(/\/slaves\/[^/]+\/frameworks\/[^/]+\/executors\/[^/]+\/runs\/.+$/, '');
   return join(workDir, 'meta', 'secrets', basename(sandbox));

@@ -19,7 +19,10 @@ export function storedEntry(workDir: string, id: string): TrashEntry | undefined
   return valueOr(() => JSON.parse(readFileSync(entryFile(workDir, id), 'utf8')) as TrashEntry, undefined);
 }
 
-/** `into` is stored before the data is moved, so it only counts once the data has left. */
+/**
+ * Reads an entry that has data, or whose data a restore has moved into a volume. `restore.into` is stored before the
+ * data is moved, so it is ignored while the data is still in the trash.
+ */
 export function readEntry(workDir: string, id: string): TrashEntry | undefined {
   const entry = storedEntry(workDir, id);
   if (!existsSync(dataFolder(workDir, id))) return entry?.restore?.into === undefined ? undefined : entry;
@@ -30,7 +33,10 @@ export function readEntries(workDir: string): TrashEntry[] {
   return idsIn(workDir).flatMap((id) => readEntry(workDir, id) ?? []);
 }
 
-/** The ids of what an interrupted change has left. Data with a damaged entry isn't among them. */
+/**
+ * Lists the ids of the folders that an interrupted change has left. A folder with data and a damaged entry isn't
+ * listed.
+ */
 export function leftovers(workDir: string): string[] {
   const isDamaged = (id: string) => existsSync(entryFile(workDir, id)) && existsSync(dataFolder(workDir, id));
   return idsIn(workDir).filter((id) => !readEntry(workDir, id) && !isDamaged(id));
@@ -51,7 +57,10 @@ export async function measureEntry(workDir: string, id: string, signal: AbortSig
   return Math.max(1, bytes);
 }
 
-/** Needs no free space. @throws Error if files are left */
+/**
+ * Deletes an entry with its data, also on a full disk.
+ * @throws Error if files are left
+ */
 export async function deleteEntry(workDir: string, id: string, signal: AbortSignal): Promise<void> {
   const file = entryFile(workDir, id);
   rmSync(file, { force: true });

@@ -1,6 +1,6 @@
 import { componentTable } from '../components.ts';
 
-/** The answer to /version of masters and agents: the release that they implement. */
+/** The response of masters and agents to /version, which names the Mesos release that they implement. */
 export const versionInfo = {
   build_date: '2020-11-24 00:00:00',
   build_time: 1606176000,

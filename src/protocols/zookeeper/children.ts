@@ -1,3 +1,4 @@
+import { createBackoff } from '../../support/backoff.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import { coalesce } from '../../support/coalesce.ts';
 import type { Logger } from '../../support/logger.ts';
@@ -17,22 +18,23 @@ export interface ChildrenOptions {
   path: string;
   /** Selects the children to read, in the order in which they are reported. */
   select(names: readonly string[]): readonly string[];
-  /** Whether the children count as unknown when the connection is lost; they always do when the session is lost. */
+  /** Whether the children count as unknown after a lost connection. After a lost session they always do. */
   forgetOnDisconnect: boolean;
-  /** Called with the first answer and at each change; with none if there are none or they are unknown. */
+  /**
+   * Called with the first response and at each change. The list is empty if there are no children, or they are unknown.
+   */
   onChange(children: readonly Child[]): void;
 }
 
-// The delay of Mesos' detectors after an error of the server.
-const firstRetryMs = 2000;
-const maxRetryMs = 60_000;
+/** The first delay is the one that Mesos' detectors use after a server error. */
+const retryPolicy = { firstMs: 2000, maxMs: 60_000 };
 
 /** Follows selected children of a node by a watch on its list of children, which is how leaders are found. */
 export function followChildren(options: ChildrenOptions): { close(): void } {
   const { client, clock, log, path, select } = options;
   let closed = false;
   let last: string | undefined;
-  let retryMs = firstRetryMs;
+  const backoff = createBackoff(retryPolicy);
   let cancelRetry: Cancel = () => {};
 
   const report = (identity: string, children: readonly Child[]) => {
@@ -66,13 +68,12 @@ export function followChildren(options: ChildrenOptions): { close(): void } {
     cancelRetry();
     try {
       while (!closed && client.state === 'connected' && (await readOnce()) === 'again');
-      retryMs = firstRetryMs;
+      backoff.reset();
     } catch (error) {
       // The state listener handles lost connections and sessions.
       if (closed || isZooKeeperError(error, 'connectionLoss', 'sessionExpired')) return;
       log.warn('could not read the members of a group', { path, error });
-      cancelRetry = clock.after(retryMs, update);
-      retryMs = Math.min(retryMs * 2, maxRetryMs);
+      cancelRetry = clock.after(backoff.next(), update);
     }
   });
 
@@ -99,9 +100,9 @@ export function followChildren(options: ChildrenOptions): { close(): void } {
 export interface LeaderFollower<T> {
   /** Undefined: nobody leads, or the leader isn't known. */
   readonly leader: T | undefined;
-  /** False until the first answer from ZooKeeper. */
+  /** False until the first response from ZooKeeper. */
   readonly known: boolean;
-  /** Called with the first answer and at each change. */
+  /** The listener is called with the first response and at each change. */
   onChange(listener: (leader: T | undefined) => void): Cancel;
   close(): void;
 }

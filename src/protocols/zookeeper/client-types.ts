@@ -13,9 +13,9 @@ export interface ZooKeeperClientOptions {
   log: Logger;
   /** Determines the order of the servers. Default Math.random. */
   random?: () => number;
-  /** Sent first at every connect; those that a server refuses are logged and left out from then on. */
+  /** Credentials to send first on every connection. Any that a server rejects are logged, and not sent again. */
   auth?: readonly Credentials[];
-  /** Whether to start a new session when one has expired (default); otherwise the client is closed then. */
+  /** Whether to start a new session when one has expired, which is the default. If false, the client closes instead. */
   renew?: boolean;
 }
 
@@ -26,11 +26,11 @@ export interface Credentials {
 }
 
 /**
- * - connecting: no connection; the session (if there was one) may still exist. Curator calls it SUSPENDED.
+ * - connecting: there is no connection, but an earlier session may still exist. Curator calls this SUSPENDED.
  * - connected: a server has confirmed the session.
- * - expired: the session is gone, according to a server or to this client's own clock; its ephemeral nodes and all
- *   watches are lost. With `renew` the state changes to connecting at once. Curator calls it LOST.
- * - closed: by `close`, or expired without `renew`; this is final.
+ * - expired: the session is gone, according to a server or to this client's own clock, and its ephemeral nodes and
+ * watches are lost. Curator calls this LOST. By default, the state then changes to connecting at once.
+ * - closed: the client was closed, or its session expired and wasn't replaced. This state is final.
  */
 export type ClientState = 'connecting' | 'connected' | 'expired' | 'closed';
 
@@ -84,13 +84,13 @@ export interface Writes {
 }
 
 /**
- * A ZooKeeper session. Requests are pipelined and answered in order; those made while connecting wait for the
+ * A ZooKeeper session. Requests are pipelined and replied to in order; those made while connecting wait for the
  * connection. Every operation rejects with a ZooKeeperError:
  * - `connectionLoss`: the connection broke after the request was sent, so its outcome is unknown; or there was no
  *   connection within the session timeout;
  * - `sessionExpired`: the session ended before the request was done (waiting requests aren't sent in a new session);
  *   also everything after `close`;
- * - the server's answer: `noNode`, `nodeExists`, `badVersion`, …
+ * - the server's error: `noNode`, `nodeExists`, `badVersion`, …
  */
 export interface ZooKeeperClient extends Reads, Writes {
   readonly state: ClientState;

@@ -12,7 +12,7 @@ import {
 import { isPath, parseConnectString } from './connect-string.ts';
 import { anyVersion, createFlags, errorCodes } from './constants.ts';
 import { ifThere, isZooKeeperError, ZooKeeperError } from './errors.ts';
-import type { MultiOp, MultiResult, Stat, WatchEvent } from './records.ts';
+import type { Acl, MultiOp, MultiResult, Stat, WatchEvent } from './records.ts';
 import { ask } from './requests.ts';
 import { close, createSession } from './session.ts';
 import type { Session } from './session-state.ts';
@@ -40,7 +40,7 @@ export class MultiError extends ZooKeeperError {
   }
 }
 
-/** A session whose paths may be relative to a node of the servers' tree. */
+/** What the client's operations work on: a session, its watches, and the node to which its paths are relative. */
 interface Connection {
   readonly session: Session;
   readonly watches: WatchRegistry;
@@ -49,9 +49,10 @@ interface Connection {
 }
 
 /**
- * Starts a session. It connects in the background, to servers in random order, and reconnects whenever the connection
- * is lost: the session continues if a server confirms it within the session timeout; otherwise it has expired, if need
- * be by this client's own clock. The connection counts as lost after a silence of two thirds of the timeout.
+ * Starts a session. The client connects in the background, to servers in random order, and reconnects whenever the
+ * connection is lost. The session continues if a server confirms it within the session timeout. Otherwise it has
+ * expired, if need be by the client's own clock. A connection counts as lost after two thirds of the timeout without
+ * data.
  * @throws RangeError for an invalid connect string
  */
 export function createZooKeeperClient(options: ZooKeeperClientOptions): ZooKeeperClient {
@@ -136,7 +137,10 @@ function relative(chroot: string, path: string): string {
   return path.length === chroot.length ? '/' : path.slice(chroot.length);
 }
 
-/** A watch to be set when the reply comes; `kindOf` returns its kind, depending on the reply's error. */
+/**
+ * Builds request options that register the watcher when the reply arrives. `kindOf` maps the reply's error code to the
+ * kind of watch that the server has set, if any.
+ */
 function watching(
   { watches, chroot }: Connection,
   path: string,
@@ -155,7 +159,10 @@ function watching(
 
 async function exists(connection: Connection, path: string, watch?: Watcher): Promise<Stat | undefined> {
   const request = { path: absolute(connection.chroot, path), watch: watch !== undefined };
-  const kindOf = (err: number) => (err === 0 ? 'data' : err === errorCodes.noNode ? 'exist' : undefined);
+  const kindOf = (err: number) => {
+    if (err === errorCodes.ok) return 'data';
+    return err === errorCodes.noNode ? 'exist' : undefined;
+  };
   return (await ifThere(ask(connection.session, 'exists', request, watching(connection, path, watch, kindOf))))?.stat;
 }
 
@@ -187,8 +194,8 @@ function writes(connection: Connection): Writes {
     data: string | Buffer | null,
     { mode = 'persistent', acl = openAcl }: CreateOptions,
   ) => {
-    // A sequential node whose name is only its number.
-    const nameless = path === '/' && mode.includes('equential');
+    // A sequential create of `/` makes a child of the root whose name is only its number.
+    const nameless = path === '/' && mode.endsWith('Sequential');
     return {
       path: nameless ? `${chroot}/` : absolute(chroot, path),
       data: toBuffer(data),
@@ -196,25 +203,27 @@ function writes(connection: Connection): Writes {
       flags: createFlags[mode],
     };
   };
+  const createIfMissing = async (path: string, acl: readonly Acl[]) => {
+    try {
+      await client.create(path, Buffer.alloc(0), { acl });
+    } catch (error) {
+      // The node may exist even if this session isn't allowed to create it.
+      const isPresent =
+        isZooKeeperError(error, 'nodeExists') ||
+        (isZooKeeperError(error, 'noAuth') && (await exists(connection, path)));
+      if (!isPresent) throw error;
+    }
+  };
   const client: Writes = {
     async create(path, data = null, options = {}) {
       return relative(chroot, (await ask(session, 'create', requestFor(path, data, options), { path })).path);
     },
     async ensurePath(path, acl = openAcl) {
       if (!isPath(path)) throw new ZooKeeperError(errorCodes.badArguments, path, 'malformed path');
-      for (let end = path.indexOf('/', 1); ; end = path.indexOf('/', end + 1)) {
-        const part = end < 0 ? path : path.slice(0, end);
-        if (part === '/') return;
-        try {
-          await client.create(part, Buffer.alloc(0), { acl });
-        } catch (error) {
-          // Even if creating it isn't allowed, it may exist.
-          const there =
-            isZooKeeperError(error, 'nodeExists') ||
-            (isZooKeeperError(error, 'noAuth') && (await exists(connection, part)));
-          if (!there) throw error;
-        }
-        if (end < 0) return;
+      let prefix = '';
+      for (const name of path.split('/').filter(Boolean)) {
+        prefix += `/${name}`;
+        await createIfMissing(prefix, acl);
       }
     },
     async delete(path, { version = anyVersion } = {}) {

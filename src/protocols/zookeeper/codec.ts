@@ -1,4 +1,4 @@
-/** Descriptions of values in jute, from which they are read and written. */
+/** Codecs, which describe how values are read and written in jute, ZooKeeper's serialization format. */
 import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
 
 /** The structure of a type, from which tests generate values. */

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
 import { createFrameSplitter } from './framing.ts';
 
-/** Frames over one socket. */
+/** Sends and receives length-prefixed frames over one socket. */
 export interface Connection {
   /** Frames from one turn of the event loop are sent together. */
   send(frame: Buffer): void;
-  /** No callback is called after it. */
+  /** Closes the socket. No handler is called afterwards. */
   destroy(): void;
 }
 

@@ -37,7 +37,7 @@ export const opCodes = {
 
 export type OpName = keyof typeof opCodes;
 
-/** Marks an operation that failed, in the answer to a multi. */
+/** Marks an operation that failed, in the reply to a multi. */
 export const errorOpCode = -1;
 
 const opNames = new Map<number, OpName>(Object.entries(opCodes).map(([name, code]) => [code, name as OpName]));

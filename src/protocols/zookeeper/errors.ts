@@ -23,7 +23,7 @@ export function isZooKeeperError(error: unknown, ...reasons: ErrorName[]): error
   );
 }
 
-/** The answer; undefined if the node doesn't exist. */
+/** Awaits an operation, and resolves with undefined instead of failing if the node doesn't exist. */
 export async function ifThere<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 
 /**
- * Sends one of ZooKeeper's four-letter words and resolves with the whole answer, '' if the server closes the connection
- * without one (ZooKeeper administrator's guide, "The Four Letter Words").
+ * Sends one of ZooKeeper's four-letter admin commands, and resolves with the whole response, or with '' if the server
+ * closes the connection without one. Source: ZooKeeper administrator's guide, "The Four Letter Words".
  * @param socket a connection that is being opened; it is always closed at the end
- * @throws the socket's errors; ETIMEDOUT when the answer isn't complete after `timeoutMs`
+ * @throws the socket's errors; ETIMEDOUT when the response isn't complete after `timeoutMs`
  */
 export function fourLetterWord(word: string, socket: Socket, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -23,15 +23,17 @@ export function fourLetterWord(word: string, socket: Socket, timeoutMs: number):
   });
 }
 
-/** The mode in an answer to `srvr`: `leader`, `follower`, … Only a server that serves requests has one. */
+/** Parses the mode in a response to `srvr`: `leader`, `follower`, … Only a server that serves requests has a mode. */
 export function serverMode(answer: string): string | undefined {
   return /^Mode: (\w+)/m.exec(answer)?.[1];
 }
 
-/** The prefix of lines in which devcluster's own server reports problems with its data. */
+/**
+ * The prefix of the lines in which the embedded server reports problems with its data. Released nodes send this text.
+ */
 export const troubleLine = 'Trouble: ';
 
-/** The problems with the server's data in its answer to `srvr`. */
+/** Parses the problems with the server's data out of its response to `srvr`. */
 export function serverTroubles(answer: string): string[] {
   return answer
     .split('\n')

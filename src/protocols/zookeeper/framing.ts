@@ -15,8 +15,8 @@ export class FrameError extends Error {
 }
 
 /**
- * Splits a byte stream into frames (int32 length, body). Pieces may have any size; a frame passed to `onFrame` may be a
- * view of the piece: copy what you keep. At most one incomplete frame is stored.
+ * Splits a byte stream into frames (int32 length, body). Chunks may have any size. A frame passed to `onFrame` may be a
+ * view of the chunk, so copy what you keep. At most one incomplete frame is stored.
  * @param limit the longest frame in bytes; a function if it changes once the sender is known
  * @throws FrameError (from the returned function) for an impossible length; the stream can't be read any further then
  */
@@ -33,17 +33,22 @@ export function createFrameSplitter(
     if (length < 0 || length > maxBytes) throw new FrameError(length, maxBytes);
     return length;
   };
+  /** Adds to the incomplete frame, and emits it when it is complete. @returns how many bytes were used */
+  const fillBody = (frame: Buffer, chunk: Buffer, at: number): number => {
+    const taken = chunk.copy(frame, bodyBytes, at, at + frame.length - bodyBytes);
+    bodyBytes += taken;
+    if (bodyBytes === frame.length) {
+      body = undefined;
+      onFrame(frame);
+    }
+    return taken;
+  };
+
   return (chunk) => {
     let at = 0;
     while (at < chunk.length) {
       if (body) {
-        const taken = chunk.copy(body, bodyBytes, at, at + body.length - bodyBytes);
-        at += taken;
-        bodyBytes += taken;
-        if (bodyBytes < body.length) return;
-        const whole = body;
-        body = undefined;
-        onFrame(whole);
+        at += fillBody(body, chunk, at);
         continue;
       }
       let length: number;

@@ -1,4 +1,4 @@
-/** The proven identities of a session, which are sent to every new server. */
+/** Authenticates a session. Its credentials are sent again on every new connection. */
 import type { Credentials } from './client-types.ts';
 import { specialXids } from './constants.ts';
 import { ZooKeeperError } from './errors.ts';
@@ -14,7 +14,7 @@ export function sendIdentity({ authSent, link }: Session, identity: Credentials)
 export function onAuthReply({ authSent, identities, options }: Session, err: number): void {
   const identity = authSent.shift();
   if (!identity || err === 0) return;
-  // Sent again, it would be refused again, and the connection closed again.
+  // The credentials are dropped, since every server would reject them and close the connection again.
   identities.splice(identities.indexOf(identity), 1);
   const error = new ZooKeeperError(err, undefined, `the scheme '${identity.scheme}'`);
   options.log.error('ZooKeeper refused the credentials', { error });

@@ -1,9 +1,10 @@
 /**
- * Jute, ZooKeeper's serialization: big-endian integers; buffers and strings as int32 length (-1 = null) and bytes;
- * vectors as int32 count (-1 = null) and items; booleans as one byte.
- * Source: the record definitions of Apache ZooKeeper 3.8 (zookeeper.jute) and what its servers answered.
+ * Jute, ZooKeeper's serialization format: big-endian integers; buffers and strings as int32 length (-1 = null) and
+ * bytes; vectors as int32 count (-1 = null) and items; booleans as one byte. Source: the record definitions of Apache
+ * ZooKeeper 3.8 (zookeeper.jute), and recorded replies of its servers.
  *
- * 64-bit values (zxids, session ids) are `bigint`, since session ids use all bits. Times are numbers (see `millis`).
+ * `long` reads and writes 64-bit values as `bigint`, since session ids use all bits. `longAsNumber` has the same
+ * encoding, for values that fit a number, such as times and counters.
  */
 
 /** Malformed or truncated bytes. A server then closes the connection. */
@@ -34,7 +35,7 @@ export class JuteReader {
     return this.bytes.readBigInt64BE(this.take(8));
   }
 
-  /** A time or duration of 64 bits, in milliseconds, as a number; exact up to 2^53. */
+  /** Reads a 64-bit integer as a number, which is exact up to 2^53. */
   millis(): number {
     const at = this.take(8);
     return this.bytes.readInt32BE(at) * 0x1_0000_0000 + this.bytes.readUInt32BE(at + 4);
@@ -125,7 +126,7 @@ export class JuteWriter {
     this.bytes.writeBigInt64BE(BigInt.asIntN(64, value), at);
   }
 
-  /** Integral milliseconds within ±2^53. */
+  /** Writes an integer within ±2^53 as 64 bits. */
   millis(value: number): void {
     const at = this.reserve(8);
     this.bytes.writeInt32BE(Math.floor(value / 0x1_0000_0000), at);
@@ -167,7 +168,9 @@ export class JuteWriter {
     return this.bytes.subarray(0, this.at);
   }
 
-  /** May replace `this.bytes`: read that only afterwards. */
+  /**
+   * Makes space for `count` bytes, and returns their offset. It may replace `this.bytes`, so read that only afterwards.
+   */
   private reserve(count: number): number {
     const at = this.at;
     this.at = at + count;

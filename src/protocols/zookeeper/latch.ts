@@ -11,7 +11,7 @@ export interface LeaderLatchOptions extends Pick<ContenderOptions, 'client' | 'p
   onChange(hasLeadership: boolean): void;
 }
 
-/** A place in the queue for leadership, like Curator's LeaderLatch, and compatible with it on the same path. */
+/** A participant in a leader election, like Curator's LeaderLatch, and compatible with it on the same path. */
 export interface LeaderLatch {
   /** The id in the first node; undefined without a connection. */
   readonly leader: string | undefined;
@@ -31,7 +31,7 @@ export function createLeaderLatch({ id, onChange, ...options }: LeaderLatchOptio
     first.leader.name === contender.membership?.name;
   first.onChange(() => onChange(leads()));
   contender.onChange((membership) => {
-    // Ids are addresses, and this address belongs to this participant now.
+    // Ids are addresses, so another node with this id must be left from an earlier run or session of this participant.
     if (membership) void contender.removeFormer((data) => data.toString() === id);
     onChange(leads());
   });

@@ -1,4 +1,10 @@
+/**
+ * Finds a ZooKeeper server for the client: tries the servers in turn, with timeouts and pauses, until one responds to
+ * the connect request.
+ */
+
 import { lateMs } from '../../support/attentive-clock.ts';
+import { computeBackoffDelay } from '../../support/backoff.ts';
 import type { Cancel, Clock } from '../../support/clock.ts';
 import type { Network } from '../../support/network.ts';
 import { patientTimer } from '../../support/watchdog.ts';
@@ -15,48 +21,49 @@ export interface LinkOptions {
   random: () => number;
   /** The session timeout: neither waiting for one server nor a pause may use up much of it. */
   sessionTimeoutMs(): number;
-  /** The request for the next server. */
+  /** Builds the connect request for the next server. */
   request(): ConnectRequest;
   /**
-   * Called when a server has answered; frames follow. May call `drop` and `connect`; if it throws, the attempt has
-   * failed.
+   * Called with a server's response to the connect request; frames follow. It may call `drop` and `connect`. If it
+   * throws, the attempt has failed.
    */
   onAnswer(response: ConnectResponse, server: string): void;
   /** If it throws, the connection is closed. */
   onFrame(frame: Buffer): void;
   /** Called when an established connection has ended. */
   onClosed(reason: string): void;
-  /** Called when a server couldn't be reached or didn't answer. */
+  /** Called when a server couldn't be reached or didn't respond. */
   onFailure(server: string, reason: string): void;
 }
 
 /** The connection to one of several servers: at most one at a time. */
 export interface Link {
-  /** Connects to the servers, one after the other, until one answers. */
+  /** Tries the servers, one after the other, until one responds. */
   connect(): void;
   send(frame: Buffer): void;
   /** Closes the connection or stops connecting, without a callback. */
   drop(): void;
 }
 
-// An ensemble that is just starting refuses connections for some tenths of a second. Pauses between rounds grow with
-// the time so far: so they add at most an eighth to it, and the servers are asked less and less often.
+// An ensemble that is just starting refuses connections for some tenths of a second. The pause between two rounds of
+// attempts is an eighth of the time spent so far. So it adds little to a short wait, and a long outage causes few
+// attempts.
 const minPauseMs = 10;
 const pauseShare = 1 / 8;
 const maxPauseMs = 500;
-// A server that accepts but doesn't answer (paused, without quorum) must not delay trying the others.
+// A server that accepts but doesn't respond (paused, without quorum) must not delay trying the others.
 const firstAttemptMs = 400;
 const minAttemptMs = 50;
 const minLifeMs = 50;
 
 export function createLink(options: LinkOptions): Link {
   const { servers, clock, network } = options;
-  // The node's own server first: it runs whenever its clients do, so the end of another node doesn't affect their
-  // sessions.
+  // The node's own server is tried first. It runs whenever its clients do, so the loss of another node doesn't affect
+  // their sessions.
   const isOwn = ({ host }: Server) => Number(host === network.address);
   const order = shuffle(servers, options.random).sort((a, b) => isOwn(b) - isOwn(a));
   let next = 0;
-  /** The number of servers tried since the last answer. */
+  /** The number of servers tried since the last response. */
   let tried = 0;
   let answeredAt = Number.NEGATIVE_INFINITY;
   let dialingSince = 0;
@@ -95,7 +102,7 @@ export function createLink(options: LinkOptions): Link {
     connection = mine;
     const round = Math.floor(tried / order.length);
     const share = Math.max(options.sessionTimeoutMs() / order.length, minAttemptMs);
-    const limit = Math.min(share, firstAttemptMs * 2 ** Math.min(round, 8));
+    const limit = computeBackoffDelay({ firstMs: firstAttemptMs, maxMs: share }, Math.min(round, 8));
     cancelTimer = patientTimer(clock, limit, lateMs * 2, () => {
       mine.destroy();
       connection = undefined;
@@ -109,7 +116,7 @@ export function createLink(options: LinkOptions): Link {
     if (tried % order.length !== 0) return attempt();
     const elapsed = clock.monotonic() - dialingSince;
     const pause = Math.min(Math.max(elapsed * pauseShare, minPauseMs), maxPauseMs, options.sessionTimeoutMs() / 10);
-    // Random, so that the clients of a server that died don't all return at the same moment.
+    // The pause is random, so that the clients of a server that died don't all return at the same moment.
     cancelTimer = clock.after(pause * (0.75 + options.random() / 2), attempt);
   };
 
@@ -117,7 +124,7 @@ export function createLink(options: LinkOptions): Link {
     connect() {
       drop();
       dialingSince = clock.monotonic();
-      // A server that answers and disconnects at once must not be tried again without a pause.
+      // A server that responds and disconnects at once must not be tried again without a pause.
       const early = minLifeMs - (clock.monotonic() - answeredAt);
       if (early > 0) cancelTimer = clock.after(early, attempt);
       else attempt();

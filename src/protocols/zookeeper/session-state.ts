@@ -14,7 +14,7 @@ export interface SessionOptions extends ZooKeeperClientOptions {
   onExpired(): void;
 }
 
-/** Requests and notifications across connections and sessions. */
+/** The state of a client, which lasts across connections and sessions. session.ts and requests.ts change it. */
 export interface Session {
   readonly options: SessionOptions;
   readonly link: Link;
@@ -35,10 +35,10 @@ export interface Session {
   /** Requests to send when there is a connection. */
   readonly waiting: Pending[];
   readonly identities: Credentials[];
-  /** Identities that wait for an answer, in order. */
+  /** The credentials that await a reply, in order. */
   authSent: Credentials[];
 
-  /** Monotonic milliseconds. */
+  /** When the last frame arrived, in monotonic milliseconds. */
   lastHeard: number;
   watchdog: Watchdog | undefined;
   /** Cancels the timers of the connection, or of the wait for one. */

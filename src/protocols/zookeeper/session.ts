@@ -1,4 +1,4 @@
-/** The states of a session: connected, disconnected, expired, closed. */
+/** Moves a client's session between its states: connecting, connected, expired and closed. */
 
 import { createWatchdog, patientTimer } from '../../support/watchdog.ts';
 import type { ClientState } from './client-types.ts';
@@ -88,7 +88,10 @@ function awaitServer(session: Session, ms: number): void {
   });
 }
 
-/** @throws to try another server */
+/**
+ * Handles a server's response to the connect request. @throws to make the link try another server
+ * @throws to try another server
+ */
 function onAnswer(session: Session, response: ConnectResponse, server: string): void {
   const { log, clock, watchesToSet } = session.options;
   if (response.timeoutMs <= 0) {
@@ -129,7 +132,7 @@ function startTimers(session: Session): void {
   };
 }
 
-/** @returns the requests that were sent and won't be answered */
+/** @returns the requests that were sent and will get no reply */
 function disconnect(session: Session): Pending[] {
   const { sent } = session;
   session.stopTimers();
@@ -150,10 +153,10 @@ function onDisconnected(session: Session, reason: string): void {
   }
   options.log.info('lost the connection to ZooKeeper', { server, reason });
   const lost = disconnect(session);
-  // At least the rest after a read timeout: if this process was suspended, the last message is old although the session
-  // may not be.
+  // Reconnecting gets at least the third of the timeout that remains after a read timeout. If this process was
+  // suspended, the last frame is old although the session may still exist.
   const left = Math.max(lastHeard + timeoutMs - options.clock.monotonic(), timeoutMs / 3);
-  // A server in this process announces a longer timeout than the others keep to.
+  // A server in this same process grants a longer timeout than the other servers would honour.
   session.timeoutMs = Math.min(timeoutMs, options.sessionTimeoutMs);
   awaitServer(session, Math.min(left, session.timeoutMs));
   link.connect();

@@ -15,7 +15,7 @@ export interface WatchRegistry {
   add(kind: WatchKind, path: string, watcher: Watcher): void;
   /** Returns the watchers of an event, and removes them. */
   take(event: WatchEvent): { event: Watched; watchers: Set<Watcher> } | undefined;
-  /** The watches to set on a new connection, in pieces of about `maxBytes` at most. Empty if there are none. */
+  /** Builds the requests that set all watches on a new connection, each of about `maxBytes` at most. */
   toSet(relativeZxid: bigint, maxBytes?: number): SetWatches[];
   clear(): void;
 }

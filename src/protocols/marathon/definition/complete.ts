@@ -10,7 +10,11 @@ import type { RawApp, RawAppUpdate, RawPod } from './raw.ts';
 import { validateApp, validateLegacy } from './validate.ts';
 import { validatePod } from './validate-pod.ts';
 
-/** All that Marathon checks about a well-typed definition by itself. Source: api/v2/AppHelpers.scala of Marathon. */
+/**
+ * Turns a body that has passed the schema into a complete definition: converts legacy fields, validates it, and adds
+ * the defaults. These are all of Marathon's checks that don't involve other apps. Source: api/v2/AppHelpers.scala of
+ * Marathon.
+ */
 
 const invalid = (errors: readonly FieldErrors[]) => ({ ok: false, problem: problems.notValid(errors) }) as const;
 
@@ -20,9 +24,9 @@ export interface Roles {
 }
 
 /**
- * The default role of an app or pod at `id`, and the roles that it may have.
- * @param enforced whether its top-level group has apps with its own role only
- * @param existing the role that it has already
+ * Returns the default role of an app or pod at `id`, and the roles that it may have.
+ * @param enforced whether its top-level group requires all apps to have the group's role
+ * @param existing the role that the app or pod already has
  */
 export function rolesAt(
   id: PathId,
@@ -37,7 +41,7 @@ export function rolesAt(
   return { default: enforced ? groupRole : mesosRole, valid: [...new Set(valid)] };
 }
 
-/** With absolute paths. */
+/** Resolves the id and the dependencies against the group `base`. */
 export function absolute<T extends RawAppUpdate>(raw: T, base: PathId): T {
   return {
     ...raw,
@@ -46,7 +50,9 @@ export function absolute<T extends RawAppUpdate>(raw: T, base: PathId): T {
   };
 }
 
-/** Errors for which the original can't read a body at all, and reports no others. */
+/**
+ * Finds a check that upstream can't even convert. Upstream then responds with this one message, and no other errors.
+ */
 function confusedCheck({ healthChecks, check }: RawApp): string | undefined {
   if (healthChecks?.some(({ protocol, command }) => protocol === 'COMMAND' && command === undefined))
     return 'illegal protocol COMMAND for non-command health check';

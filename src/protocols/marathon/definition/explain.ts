@@ -1,15 +1,16 @@
+import { isObject } from '../../../support/is-object.ts';
 import type { FieldErrors } from '../types.ts';
-import { isObject } from './json-check.ts';
+
 import { segments } from './path-id.ts';
 import { acceptedValues } from './schema.ts';
 
 /**
- * Marathon's errors in words. Those about types are only codes, such as `error.expected.jsnumber`, and some others are
- * regular expressions; what they are about is in the definition.
+ * Rewrites Marathon's validation errors for people. Its type errors are only codes, such as `error.expected.jsnumber`,
+ * and some other errors are regular expressions. The offending values are looked up in the definition.
  */
 export function explainErrors(errors: readonly FieldErrors[], definition: unknown): FieldErrors[] {
   const accepted = isObject(definition) ? acceptedValues(definition) : new Map<string, readonly string[]>();
-  /** What isn't an object, by path, with the members that are missed in it. */
+  /** The values that should be objects but aren't, by path, each with the members that Marathon reported as missing. */
   const misfits = new Map<string, { value: unknown; names: string[] }>();
   const explained = errors.flatMap(({ path, errors: messages }) => {
     const end = path.lastIndexOf('/');
@@ -30,21 +31,21 @@ const missing = / is undefined on object: | is not an object$/;
 
 function writeObject(value: unknown, names: readonly string[]): string {
   const [name, ...others] = names;
-  // A command has either member, and one text is for the shell.
+  // A command has `shell` or `argv`, and a single string belongs in `shell`.
   const mend = others.length === 0 ? `: write {"${name === 'argv' ? 'shell' : name}": ${short(value)}}` : '';
   return `an object with ${names.join(', ')} is expected, not ${short(value)}${mend}`;
 }
 
 /**
  * Finds the value at one of Marathon's paths, such as `/healthChecks(0)/path`.
- * @returns undefined if there is none, and the steps to it or, as far as they exist, towards it
+ * @returns the value, or undefined if there is none, and the keys and indexes of the part of the path that exists
  */
 export function lookUp(definition: unknown, path: string): { value: unknown; steps: (string | number)[] } {
   const steps: (string | number)[] = [];
   let value = definition;
   for (let rest = path === '/' ? '' : path; rest !== ''; ) {
     const index = /^\((\d+)\)/.exec(rest);
-    // Names may contain slashes and brackets, so that of the definition counts.
+    // Keys may contain slashes and brackets, so the path is matched against the keys that the definition has.
     const name = isObject(value)
       ? Object.keys(value).find((each) => rest.startsWith(`/${each}`) && /^($|[/(])/.test(rest.slice(each.length + 1)))
       : undefined;
@@ -61,7 +62,7 @@ export function lookUp(definition: unknown, path: string): { value: unknown; ste
   return { value, steps };
 }
 
-/** A message that isn't about a single field. */
+/** Rewrites a message of Marathon that isn't about a single field. */
 export function explainMessage(message: string): string {
   if (message === 'illegal protocol COMMAND for non-command health check')
     return 'a health check with the protocol COMMAND needs "command": {"value": "…"}';
@@ -74,6 +75,7 @@ const short = (value: unknown) => {
   return text.length > 60 ? `${text.slice(0, 59)}…` : text;
 };
 
+/** Rewrites one of Marathon's messages about the field at `path`, which has `value`. */
 function explain(message: string, path: string, value: unknown, accepted: readonly string[] | undefined): string {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (missing.test(message)) return `'${name}' is missing`;
@@ -87,9 +89,14 @@ function explain(message: string, path: string, value: unknown, accepted: readon
   if (/\/(id|dependencies\(\d+\))$/.test(path) && typeof value === 'string') {
     if (/^error\.pattern|^must fully match regular expression/.test(message)) return badId(value);
   }
-  if (!message.startsWith('error.')) return explainMessage(message);
+  return message.startsWith('error.') ? explainErrorCode(message, path, value, accepted) : explainMessage(message);
+}
+
+/** Turns a code of Marathon's JSON library into a sentence, with a correction where one can be guessed. */
+function explainErrorCode(code: string, path: string, value: unknown, accepted: readonly string[] | undefined): string {
+  const name = path.slice(path.lastIndexOf('/') + 1);
   const found = short(value);
-  switch (message) {
+  switch (code) {
     case 'error.expected.jsnumber':
       return `a number is expected, not ${found}${writeNumber(name, value)}`;
     case 'error.expected.int':
@@ -102,7 +109,7 @@ function explain(message: string, path: string, value: unknown, accepted: readon
         ? 'each constraint is a list of its own: write [["hostname", "UNIQUE"]]'
         : `a list is expected, not ${writeList(name, value)}`;
     case 'error.expected.jsobject':
-      // A variable may also be a reference to a secret, and that is what this error is about.
+      // Marathon expects an object because a variable may also be a secret reference, but the user meant a string.
       return /\/env(ironment)?\/[^/]+$/.test(path)
         ? writeText(value)
         : `an object is expected, not ${found}: write {"name": "value"}`;
@@ -128,13 +135,13 @@ function explain(message: string, path: string, value: unknown, accepted: readon
 }
 
 function writeList(name: string, value: unknown): string {
-  // How it is written isn't known: it may have been 1.10.
+  // The number isn't quoted, because parsing has lost its spelling: it may have been 1.10.
   if (typeof value === 'number' && !Number.isSafeInteger(value)) return 'a number';
   const found = short(value);
   if (/^-\S/.test(String(value))) return `${found}: put a space behind each hyphen`;
   if (typeof value !== 'string' || !/^(args|argv)$/.test(name) || !/\s/.test(value))
     return `${found}: write [${found}]`;
-  // Only a shell knows what its signs mean.
+  // No list is suggested for text with special characters, since only a shell knows what they mean.
   if (/[^\w\s@%+=:,./-]/.test(value)) return `${found}: write one text for each word`;
   const words = value.trim().split(/\s+/);
   return `${found}: write [${words.map((word) => `"${word}"`).join(', ')}]`;
@@ -142,19 +149,26 @@ function writeList(name: string, value: unknown): string {
 
 function writeText(value: unknown): string {
   const isPlain = typeof value === 'number' || typeof value === 'boolean';
-  // How it is written isn't known: 1.10 may be a version.
+  // A number isn't quoted, because parsing has lost its spelling: it may have been the version 1.10.
   const found = typeof value === 'number' ? 'a number' : short(value);
-  const mend = isPlain
-    ? ': put it in quotes'
-    : value === null
-      ? ': write "" if it is empty; text that begins with # needs quotes'
-      : '';
-  return `text is expected, not ${found}${mend}`;
+  const message = `text is expected, not ${found}`;
+  if (isPlain) return `${message}: put it in quotes`;
+  return value === null ? `${message}: write "" if it is empty; text that begins with # needs quotes` : message;
 }
 
-const megabytes: Readonly<Record<string, number>> = { '': 1, k: 1 / 1024, m: 1, g: 1024, t: 1024 * 1024 };
+/** Factors by unit, in lower case. */
+type UnitFactors = Readonly<Record<string, number>>;
 
-/** The number that was meant: `512m` of memory is 512, `500m` of a processor a half, `5m` of time 300. */
+const megabytes: UnitFactors = { '': 1, k: 1 / 1024, m: 1, g: 1024, t: 1024 * 1024 };
+const seconds: UnitFactors = { '': 1, s: 1, m: 60, h: 3600 };
+const fractions: UnitFactors = { '': 1, m: 0.001, '%': 0.01 };
+
+function unitsOfField(name: string): UnitFactors {
+  if (name === 'mem' || name === 'disk' || name === 'size') return megabytes;
+  return /Seconds$/.test(name) ? seconds : fractions;
+}
+
+/** Suggests the number that was meant: `512m` of memory is 512, `500m` of a CPU is 0.5, and `5m` of time is 300. */
 function writeNumber(name: string, value: unknown): string {
   // Three digits after a comma could also be thousands.
   const text = String(value)
@@ -162,15 +176,13 @@ function writeNumber(name: string, value: unknown): string {
     .replace(/(?<=\d)_(?=\d)/g, '');
   const [, digits, unit = ''] = /^\s*(-?\d+(?:\.\d+)?)\s*([kmgtsh%]?)(?:i?b)?\s*$/i.exec(text) ?? [];
   if (digits === undefined || typeof value !== 'string') return '';
-  const isSize = name === 'mem' || name === 'disk' || name === 'size';
-  const isTime = /Seconds$/.test(name);
-  const units = isSize ? megabytes : isTime ? { '': 1, s: 1, m: 60, h: 3600 } : { '': 1, m: 0.001, '%': 0.01 };
-  const factor = (units as Readonly<Record<string, number>>)[unit.toLowerCase()];
+  const units = unitsOfField(name);
+  const factor = units[unit.toLowerCase()];
   if (factor === undefined) return '';
-  return `: write ${Number(digits) * factor}${isSize && unit ? ', which is in MB' : ' without quotes'}`;
+  return `: write ${Number(digits) * factor}${units === megabytes && unit ? ', which is in MB' : ' without quotes'}`;
 }
 
-/** The rule of ids, and the nearest id that it allows. */
+/** Explains which ids are valid, and suggests the nearest valid id. */
 function badId(id: string): string {
   const allowed = segments(id.toLowerCase())
     .map((name) =>

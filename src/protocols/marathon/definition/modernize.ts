@@ -110,7 +110,10 @@ export function moderniseUpdate(raw: RawAppUpdate, config: ModelConfig): Result<
     : update;
 }
 
-/** The ports of a container as its networks require: none on the host's network, else at least one. */
+/**
+ * Gives a container the port mappings that its networks require: none on the host network, else at least
+ * `declaredPorts`, and the default mapping if it has no list of them.
+ */
 function withMappings(container: RawContainer, onHost: boolean, declaredPorts: number): RawContainer {
   const { portMappings, ...rest } = container;
   if (onHost) return rest;

@@ -25,7 +25,7 @@ import * as schema from './schema.ts';
  * API's JSON. Source: raml/AppConversion.scala and the defaults in app.raml of Marathon.
  */
 
-/** Values that depend on the app's place in the tree. */
+/** The values that a definition gets from its position in the tree of groups, and from the request. */
 export interface AppPlace {
   /** The group to which relative paths refer. */
   readonly base: PathId;
@@ -98,7 +98,7 @@ function container(raw: RawContainer, networks: readonly AppNetwork[]): AppConta
   });
 }
 
-/** The check with only the members that its protocol has; some of the others are reset to their defaults. */
+/** Keeps only the members that the check's protocol uses. The others are removed, or reset if they have a default. */
 function healthCheck(raw: AppHealthCheck): AppHealthCheck {
   const { protocol } = raw;
   const overHttp = protocol === 'HTTP' || protocol === 'HTTPS';
@@ -138,7 +138,7 @@ type WithDefaults = {
     : RawApp[Name] | undefined;
 };
 
-/** Every field of the table, in its order: as it is given, or else its default. */
+/** Returns every field of `appFields` in that table's order, with its given value or else its default. */
 export function withDefaults(raw: RawApp): WithDefaults {
   const fields: Record<string, unknown> = {};
   for (const [name, field] of Object.entries<AppField>(appFields))
@@ -146,44 +146,66 @@ export function withDefaults(raw: RawApp): WithDefaults {
   return fields as WithDefaults;
 }
 
-/** The complete definition for a body without legacy fields, with defaults and absolute paths. */
+/** Builds the complete definition, with defaults and absolute paths, from a body without legacy fields. */
 export function normaliseApp(raw: RawApp, config: ModelConfig, place: AppPlace): AppDefinition {
-  const listed = (raw.networks ?? []).map((item) => network(item, config));
-  const networks: readonly AppNetwork[] = listed.length > 0 ? listed : appFields.networks.default;
-  const onHost = usesHostNetwork({ networks });
-  const rawContainer = raw.container ?? (onHost ? undefined : defaultContainer);
-  const resident = raw.container?.volumes.some(isPersistent) ?? false;
-  const keepsData = resident || (raw.container?.volumes.some((one) => 'external' in one) ?? false);
-  const ports = raw.portDefinitions?.map((port) =>
-    schema.portDefinition.of({ ...port, labels: unlessEmpty(port.labels) }),
-  );
+  const version = raw.version ?? place.now;
   return defined<AppDefinition>({
     id: canonical(raw.id, place.base),
+    // The defaults come first, because they also fix the order of the fields in the JSON.
     ...withDefaults(raw),
+    ...normalizeCollections(raw, place.base),
+    ...normalizeNetworking(raw, config),
+    ...normalizeStrategies(raw),
+    role: raw.role ?? place.role,
+    version,
+    versionInfo: raw.versionInfo ?? { lastScalingAt: version, lastConfigChangeAt: version },
+  });
+}
+
+/** Replaces absent lists and maps by empty ones, and removes duplicates from the lists that are sets. */
+function normalizeCollections(raw: RawApp, base: PathId) {
+  return {
     acceptedResourceRoles: unlessEmpty(raw.acceptedResourceRoles && distinct(raw.acceptedResourceRoles)),
     args: raw.args ?? [],
     constraints: distinct((raw.constraints ?? []).map(constraint)),
-    container: rawContainer && container(rawContainer, networks),
-    dependencies: distinct((raw.dependencies ?? []).map((id) => canonical(id, place.base))),
+    dependencies: distinct((raw.dependencies ?? []).map((id) => canonical(id, base))),
     env: raw.env ?? {},
     fetch: raw.fetch ?? [],
     healthChecks: distinct((raw.healthChecks ?? []).map(healthCheck)),
     labels: raw.labels ?? {},
+    readinessChecks: raw.readinessChecks ?? [],
+    secrets: raw.secrets ?? {},
+  };
+}
+
+/** An app on the host network has port definitions. On any other network it has a container with port mappings. */
+function normalizeNetworking(raw: RawApp, config: ModelConfig) {
+  const listed = (raw.networks ?? []).map((item) => network(item, config));
+  const networks: readonly AppNetwork[] = listed.length > 0 ? listed : appFields.networks.default;
+  const onHost = usesHostNetwork({ networks });
+  const rawContainer = raw.container ?? (onHost ? undefined : defaultContainer);
+  const ports = raw.portDefinitions?.map((port) =>
+    schema.portDefinition.of({ ...port, labels: unlessEmpty(port.labels) }),
+  );
+  return {
+    container: rawContainer && container(rawContainer, networks),
     networks,
     portDefinitions: onHost ? (ports ?? defaultPortDefinitions) : undefined,
-    readinessChecks: raw.readinessChecks ?? [],
     requirePorts: onHost && raw.requirePorts === true,
-    residency: resident ? { relaunchEscalationTimeoutSeconds: 3600, taskLostBehavior: 'WAIT_FOREVER' } : undefined,
-    role: raw.role ?? place.role,
-    secrets: raw.secrets ?? {},
+  };
+}
+
+/** The default strategies depend on whether the app keeps data in persistent or external volumes. */
+function normalizeStrategies(raw: RawApp) {
+  const volumes = raw.container?.volumes ?? [];
+  const resident = volumes.some(isPersistent);
+  const keepsData = resident || volumes.some((one) => 'external' in one);
+  const residency = { relaunchEscalationTimeoutSeconds: 3600, taskLostBehavior: 'WAIT_FOREVER' } as const;
+  return {
+    residency: resident ? residency : undefined,
     unreachableStrategy: raw.unreachableStrategy ?? defaultUnreachable(resident),
     upgradeStrategy: raw.upgradeStrategy ?? defaultUpgrade(keepsData),
-    version: raw.version ?? place.now,
-    versionInfo: raw.versionInfo ?? {
-      lastScalingAt: raw.version ?? place.now,
-      lastConfigChangeAt: raw.version ?? place.now,
-    },
-  });
+  };
 }
 
 /** The definition in the API's format, which omits some empty collections. */

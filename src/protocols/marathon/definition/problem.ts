@@ -1,6 +1,6 @@
 import type { ErrorBody, FieldErrors } from '../types.ts';
 
-/** An error answer of Marathon, with its status and body. */
+/** An error response of Marathon, with its status and body. */
 export interface Problem {
   readonly status: number;
   readonly body: ErrorBody;
@@ -16,7 +16,7 @@ export function bad(status: number, body: ErrorBody): { readonly ok: false; read
   return { ok: false, problem: { status, body } };
 }
 
-/** The API's error answers by their causes. Source: api/MarathonExceptionMapper.scala and Exception.scala. */
+/** The API's error responses by their causes. Source: api/MarathonExceptionMapper.scala and Exception.scala. */
 export const problems = {
   notJson: (parserText: string): Problem => ({
     status: 400,
@@ -45,7 +45,7 @@ export const problems = {
     body: { message: `Group '${id}' does not exist${version === undefined ? '' : ` in version ${version}`}` },
   }),
   unknownPod: (id: string): Problem => ({ status: 404, body: { message: `Pod '${id}' does not exist` } }),
-  /** Only for `GET /v2/pods/{id}`: the original's message contains a whole answer. */
+  /** Only `GET /v2/pods/{id}` responds like this: upstream's message there contains a whole JSON body. */
   unreadPod: (id: string): Problem => ({
     status: 404,
     body: { message: `{"message": "pod with ${id} does not exist"}` },

@@ -10,7 +10,7 @@ export interface UnknownField {
   warning: string;
 }
 
-/** What newcomers and other programs call a field of an app, or where they expect one of its container. */
+/** Maps names that newcomers use in an app, often from other orchestrators, to the field that Marathon has for them. */
 const elsewhere = new Map([
   ['command', 'cmd'],
   ['environment', 'env'],

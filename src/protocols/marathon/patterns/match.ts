@@ -6,7 +6,10 @@ import { translatePattern } from './translate.ts';
 export interface PatternProblem {
   /** `invalid`: Java rejects it. `untranslatable`: Java may accept it, but it has no translation. */
   code: PatternError['code'];
-  /** Whether it is valid in JavaScript. Release 0.2 read all patterns that way, so such a one keeps that meaning. */
+  /**
+   * Whether the pattern is valid in JavaScript. Release 0.2 read all patterns as JavaScript's, so such a pattern keeps
+   * that meaning.
+   */
   isAccepted: boolean;
   /** Completes a sentence about the pattern: "has the escape \y, which Java rejects". */
   reason: string;
@@ -47,7 +50,7 @@ export function findPatternProblem(pattern: string): PatternProblem | undefined 
   return getCompiled(pattern).problem;
 }
 
-/** Whether the pattern matches the whole value, like Java's `String.matches`. One that isn't accepted never does. */
+/** Whether the pattern matches the whole value, like Java's `String.matches`. A rejected pattern matches nothing. */
 export function matchesPattern(pattern: string, value: string): boolean {
   return valueOr(() => getCompiled(pattern).regExp?.test(value) === true, false);
 }

@@ -1,3 +1,4 @@
+/** The client of Mesos' v1 scheduler HTTP API, with which a framework receives events and sends calls. */
 import type { Clock } from '../../../support/clock.ts';
 import { messageOf, systemCode } from '../../../support/errors.ts';
 import { httpCall } from '../../../support/http-client.ts';
@@ -18,21 +19,26 @@ export interface DriverOptions {
   log: Logger;
   /** The subscription ends after missing this many heartbeats. */
   heartbeatFailureThreshold: number;
-  /** Called for every subscription; the result includes the id once there is one. */
+  /** Called for every subscription. The result includes the framework's id once the framework has one. */
   framework: () => { framework_info: FrameworkInfo; suppressed_roles: string[] };
   onEvent: (event: SchedulerEvent) => void;
   onDisconnected: () => void;
 }
 
-/** The outcome of a call: `unknown` if there was no answer, `unsent` if it wasn't sent. */
+/**
+ * The outcome of a call. It is `taken` if the master accepted the call, `unknown` if there was no response, and
+ * `unsent` if there was no subscription. Otherwise it has the text of the master's rejection.
+ */
 export type CallOutcome = 'taken' | 'unknown' | 'unsent' | { readonly refused: string };
 
 /** Keeps a framework subscribed with the leading master. */
 export interface Driver {
   readonly connected: boolean;
-  /** `host:port` of the master with which it is subscribed. */
+  /** The `host:port` of the master with which the framework is subscribed. */
   readonly master: string | undefined;
-  /** Never throws. Calls that are lost with a subscription must be made up for after the next one. */
+  /**
+   * Never throws. A call may be lost with its subscription; the caller must then repeat it after the next subscription.
+   */
   send(call: SchedulerCall): Promise<CallOutcome>;
   /** Ends the subscription; the master still knows the framework. */
   close(): void;
@@ -59,7 +65,7 @@ interface State {
   readonly options: DriverOptions;
   readonly subscription: Subscription;
   session: Session | undefined;
-  /** Resolves when the last launch was answered: a kill must not overtake it. */
+  /** Resolves when the master has responded to the last ACCEPT. A KILL must not overtake the launch of its task. */
   lastAccept: Promise<unknown>;
   accepting: number;
 }
@@ -152,7 +158,7 @@ async function outcomeOf(state: State, call: SchedulerCall): Promise<CallOutcome
 }
 
 interface Refusal {
-  /** Undefined if there was no answer. */
+  /** Undefined if there was no response. */
   status?: number;
   text: string;
 }
@@ -179,8 +185,8 @@ async function post(
   };
   try {
     const { status, body } = await httpCall(url, request).catch((error: unknown) => {
-      // The other side may close a kept-alive connection just when it is used again. But an ACCEPT that was received
-      // must not be repeated: its tasks would be refused as duplicates.
+      // The master may close a kept-alive connection just when it is used again, so the call is repeated. An ACCEPT
+      // isn't, because the master may have received it, and would reject its tasks as duplicates.
       if (call.type === 'ACCEPT' || systemCode(error) !== 'ECONNRESET') throw error;
       return httpCall(url, request);
     });

@@ -1,10 +1,14 @@
+/**
+ * Opens the state that a leader (Marathon or the master) keeps in ZooKeeper as JSON documents: reads it, and takes over
+ * the right to write it. writer.ts does the writing.
+ */
 import { gunzipSync } from 'node:zlib';
 import { messageOf } from '../../../support/errors.ts';
 import type { ZooKeeperClient } from '../client.ts';
 import { anyVersion } from '../constants.ts';
 import { ifThere, isZooKeeperError } from '../errors.ts';
 import type { Acl, MultiOp } from '../records.ts';
-import { type WriterClient, writerNode } from './writer.ts';
+import { type WriteOp, type WriterClient, writerNode } from './writer.ts';
 
 export interface StateReader {
   /** @returns undefined when the node does not exist */
@@ -27,7 +31,10 @@ export function createStateReader(client: ZooKeeperClient, base: string): StateR
 /** The limit for unpacking a document: a node of a megabyte could contain a gigabyte. */
 const maxDocumentBytes = 64 << 20;
 
-/** The document, or undefined when it is damaged or something else, which is reported to `onDamage`. */
+/**
+ * Parses a JSON document, which may be gzipped.
+ * @returns undefined, after calling `onDamage`, if the document is damaged or of another kind
+ */
 export function parseDocument<T>(
   data: Buffer,
   path: string,
@@ -46,19 +53,16 @@ export function parseDocument<T>(
   return undefined;
 }
 
+function toMultiOp(op: WriteOp, acl: readonly Acl[]): MultiOp {
+  if (op.op === 'create') return { ...op, acl: [...acl], flags: 0 };
+  return op.op === 'delete' ? { ...op, version: anyVersion } : op;
+}
+
+/** Adapts a ZooKeeper client to the few methods that the state writer needs. */
 export function createWriterClient(client: ZooKeeperClient, acl: readonly Acl[]): WriterClient {
   return {
     async multi(ops) {
-      await client.multi(
-        ops.map(
-          (op): MultiOp =>
-            op.op === 'create'
-              ? { ...op, acl: [...acl], flags: 0 }
-              : op.op === 'delete'
-                ? { ...op, version: anyVersion }
-                : op,
-        ),
-      );
+      await client.multi(ops.map((op) => toMultiOp(op, acl)));
     },
     async read(path) {
       const node = await ifThere(client.getData(path));

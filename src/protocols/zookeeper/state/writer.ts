@@ -7,7 +7,10 @@ export interface WriterClient {
   multi(ops: readonly WriteOp[]): Promise<void>;
   /** @returns the node's content and version; undefined if it doesn't exist */
   read(path: string): Promise<{ data: Buffer; version: number } | undefined>;
-  /** Whether the outcome of a failed call is unknown, as after a lost connection; then it can be read. */
+  /**
+   * Whether the outcome of a failed call is unknown, as after a lost connection. The writer then reads its node to find
+   * out.
+   */
   isUncertain(error: unknown): boolean;
   /** Resolves when there is a connection (again). @throws when the session has expired */
   connected(): Promise<void>;
@@ -45,7 +48,10 @@ export interface WriterOptions {
 export interface StateWriter {
   /** Writes `document` as JSON to a path relative to the base. @throws DocumentTooLarge */
   put(path: string, document: unknown): void;
-  /** The document in the format of `write`. @throws DocumentTooLarge */
+  /**
+   * Encodes a document for `write`.
+   * @throws DocumentTooLarge
+   */
   encode(path: string, document: unknown): Buffer;
   write(path: string, encoded: Buffer): void;
   remove(path: string): void;
@@ -145,7 +151,7 @@ async function run(writing: Writing): Promise<void> {
     if (writing.closed) return;
     const { documents, rest } = takeBatch(writing.pending);
     writing.pending = rest;
-    // Callers may wait for the remaining documents too, so they are only served with the last batch.
+    // Callers may be waiting for the remaining documents too, so their promises resolve only with the last batch.
     const served = rest.size === 0 ? writing.waiting.splice(0) : [];
     await send(writing, documents);
     for (const resolve of served) resolve();
@@ -175,7 +181,7 @@ async function isCarriedOut(writing: Writing, ops: readonly WriteOp[], mark: Buf
     await client.multi(ops);
     return true;
   } catch (error) {
-    // A request whose answer was lost may have been applied, even after it was repeated.
+    // A request whose reply was lost may have been applied, even after it was repeated.
     const uncertain = client.isUncertain(error);
     if (uncertain) {
       log.warn('writing the state was interrupted', { error });
@@ -200,7 +206,9 @@ function lose(writing: Writing, reason: string): void {
   writing.options.onLost(reason);
 }
 
-/** Also updates `existing` in advance: if these operations fail, nothing is written any more. */
+/**
+ * Builds a batch's operations. It updates `existing` in advance, which is safe because a failed batch ends the writer.
+ */
 async function toOperations(
   options: WriterOptions,
   documents: ReadonlyMap<string, Buffer | undefined>,
@@ -252,7 +260,9 @@ function compressed(document: Buffer, compressFrom: number | undefined): Promise
   );
 }
 
-/** A lost write must not look successful; the owner ends everything that waits for it. */
+/**
+ * Never settles, because a lost write must not look successful. The writer's owner ends everything that waits for it.
+ */
 function never(): Promise<never> {
   return new Promise(() => {});
 }
