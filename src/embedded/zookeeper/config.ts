@@ -21,7 +21,7 @@ export class ConfigError extends Error {}
 
 const defaults = { initLimit: 10, syncLimit: 5, tickTime: 3000, maxClientConnections: 60, adminPort: 8080 };
 
-/** Keys of the real server that have no effect here. */
+/** Keys of the upstream server that have no effect here. */
 const withoutEffect = new Set([
   'preAllocSize',
   'dynamicConfigFile',
@@ -49,7 +49,7 @@ const withoutEffect = new Set([
   'tcpKeepAlive',
 ]);
 
-/** Settings that aren't supported; ignoring them would break a promise, such as encryption. */
+/** These settings are rejected, because ignoring them would break a promise, such as encryption. */
 const refused: readonly { key: RegExp; value?: string; reason: string }[] = [
   { key: /^secureClientPort$/, reason: 'TLS is not supported by the embedded server' },
   { key: /^sslQuorum$/, value: 'true', reason: 'TLS between servers is not supported by the embedded server' },
@@ -100,9 +100,9 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     dataLogDir,
     clientPort: file.values.has('clientPort') ? portOf('clientPort', file.number('clientPort', 0)) : self?.clientPort,
     clientHost: file.text('clientPortAddress') ?? self?.clientHost,
-    /** From one address; 0: unlimited. */
+    /** The limit for connections from one address; 0 means unlimited. */
     maxClientConnections: file.number('maxClientCnxns', defaults.maxClientConnections),
-    /** From all addresses; 0: unlimited. */
+    /** The limit for all connections together; 0 means unlimited. */
     maxConnections: file.number('maxCnxns', 0),
     minSessionTimeout,
     maxSessionTimeout,
@@ -112,7 +112,7 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
       intervalHours: file.number('autopurge.purgeInterval', 0),
     },
     admin: {
-      // The real server's default is on; but 8080 is Marathon's port, so here it must be enabled.
+      // Upstream enables the admin server by default. Here it must be asked for, since its port 8080 is Marathon's.
       enabled: file.flag('admin.enableServer', false),
       host: file.text('admin.serverAddress'),
       port: portOf('admin.serverPort', file.number('admin.serverPort', defaults.adminPort)),
@@ -128,18 +128,18 @@ export function parseZooConfig(text: string, readMyid: (dataDir: string) => stri
     superDigest: file.text('DigestAuthenticationProvider.superDigest'),
     /** Log entries between snapshots. */
     snapCount: file.number('snapCount', 100_000, 2),
-    /** The number of unanswered requests at which the server stops reading from clients. */
+    /** The number of outstanding requests at which the server stops reading from clients. */
     maxOutstanding: file.number('globalOutstandingLimit', 1000, 1),
     /** How often to look for empty containers and expired TTL nodes, in milliseconds. */
     containerCheckInterval: file.number('znode.container.checkIntervalMs', 60_000, 1),
     /** Every `key=value` as in the file, for `conf`. */
     values: file.values,
   };
-  // Must come last: keys that weren't read by now are unused.
+  // The warnings must come last, because they report the keys that nothing has read.
   return { ...config, warnings: [...peerWarnings(peers.length), ...keyWarnings(file)] };
 }
 
-/** An ensemble's servers as in `conf` and /zookeeper/config; with client addresses if the lines have them. */
+/** Formats an ensemble's servers as in `conf` and /zookeeper/config, with client addresses where zoo.cfg has them. */
 export function membershipOf({ standalone, peers }: Pick<ZooConfig, 'standalone' | 'peers'>): string {
   if (standalone) return '';
   const lines = peers.map(({ id, host, quorumPort, electionPort, clientHost = '0.0.0.0', clientPort }) => {

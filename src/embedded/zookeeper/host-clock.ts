@@ -1,6 +1,7 @@
 /**
- * The clock for timeouts of peers and clients. It stands still while the server itself can't run (a blocked event loop,
- * a stopped process, a suspended laptop), so that nobody times out whose messages it couldn't receive.
+ * The clock for the timeouts of peers and clients, which measures "running time". It stands still while the server
+ * itself can't run (a blocked event loop, a stopped process, a suspended host machine), so that no peer or client times
+ * out only because this server couldn't receive its messages.
  */
 import type { Cancel, Clock } from '../../support/clock.ts';
 
@@ -12,7 +13,7 @@ export interface HostClock {
   stop(): void;
 }
 
-/** @param onPulse called every `pulseMs`, with the delay in milliseconds */
+/** @param onPulse is called every `pulseMs`, with how many milliseconds the pulse was late, or 0 */
 export function createHostClock(clock: Clock, pulseMs: number, onPulse: (lateMs: number) => void): HostClock {
   const tolerated = pulseMs * 1.5;
   let last = clock.monotonic();
@@ -20,7 +21,7 @@ export function createHostClock(clock: Clock, pulseMs: number, onPulse: (lateMs:
   let wake = { time: Number.POSITIVE_INFINITY, fn: () => {} };
   let alarm: { time: number; cancel: Cancel } | undefined;
 
-  /** A longer time between two pulses doesn't count. */
+  /** At most `tolerated` counts of the time between two pulses. For the rest, the server wasn't running. */
   const now = () => elapsed + Math.min(clock.monotonic() - last, tolerated);
 
   const cancelPulse = clock.every(pulseMs, () => {

@@ -6,8 +6,9 @@ import { readTextIfExistsSync, writeFileAtomicSync } from '../../support/files.t
 import { ConfigError, type ZooConfig } from './config.ts';
 
 /**
- * The owner of a data folder. Its file also names the build that last opened the folder, for the log and the snapshots
- * too: released programs refuse records that they don't know there.
+ * The identity of a data folder: server.json records which server and ensemble own it. The file also names the build
+ * that last opened the folder. The log and the snapshots can't name it, because released programs reject unknown
+ * records there.
  */
 export interface Identity {
   /** Name of the ensemble, '' if it isn't known yet. */
@@ -17,7 +18,7 @@ export interface Identity {
 }
 
 interface Content {
-  /** The build that last opened the folder; undefined if the first two releases were the only ones. */
+  /** The build that last opened the folder. The first two releases didn't record it. */
   writtenBy?: Build | undefined;
   id: number;
   members: number[];
@@ -25,8 +26,8 @@ interface Content {
 }
 
 /**
- * Marks a new data folder as this server's, and refuses another server's: using its votes and log would break the
- * guarantees given with them.
+ * Marks a new data folder as this server's, and rejects another server's folder. Using another server's votes and log
+ * would break Raft's guarantees.
  * @throws ConfigError, system errors
  */
 export function claimDataFolder(config: ZooConfig): Identity {

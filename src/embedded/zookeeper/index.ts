@@ -1,6 +1,7 @@
 /**
- * The embedded ZooKeeper server, standalone or in an ensemble, with a log replicated by Raft. Its argument is the path
- * of a `zoo.cfg`, like the real server's.
+ * The embedded ZooKeeper server, standalone or in an ensemble. Its argument is the path of a `zoo.cfg`, as upstream. It
+ * connects two halves: the client port (`server/`) talks to clients, and the replica (`replica/`) applies a log that is
+ * replicated by Raft to the tree of znodes.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +31,7 @@ export const start: StartService = async (context) => {
     let replica: Replica | undefined;
     const clientPort = createClientPort({ config, network, clock, log, replica: () => replica! });
     scope.defer(() => close(clientPort));
-    // The port first: if another server has it, that one's data must not be touched.
+    // The port is opened first: if another server already has it, that server's data must not be touched.
     await listen(clientPort);
     const identity = claimDataFolder(config);
     replica = createReplica({

@@ -1,14 +1,18 @@
 /**
- * Connections between the servers. Each server dials each other one and sends only on connections that it dialled, so
- * two servers never have to agree on one. A peer counts as connected while both directions are open. Anybody could dial
- * and claim to be a peer. So each server sends a random number in its hello to a peer, and accepts a connection only if
- * it echoes the number: then its other end has the peer's configured address and port. Until then, no message on it
- * changes anything.
+ * The connections between the servers of an ensemble. Each server dials every other one, and sends only on the
+ * connections that it dialled, so two servers never have to agree on one connection. A peer counts as connected while
+ * both directions are open.
+ *
+ * Anybody could dial and claim to be a peer. So each server sends a random number (the nonce) in its hello to the
+ * peer's configured address and port, and trusts an incoming connection only when it echoes that nonce. Until then, no
+ * message on the connection changes anything.
  */
+
 import { randomBytes } from 'node:crypto';
 import { createServer, type Socket } from 'node:net';
 import { createFrameSplitter, FrameError } from '../../../protocols/zookeeper/framing.ts';
 import { JuteError, JuteReader } from '../../../protocols/zookeeper/jute.ts';
+import { computeBackoffDelay } from '../../../support/backoff.ts';
 import type { Cancel, Clock } from '../../../support/clock.ts';
 import { messageOf } from '../../../support/errors.ts';
 import type { Logger } from '../../../support/logger.ts';
@@ -51,11 +55,11 @@ export interface Links {
   /** Whether both connections with the peer are open. */
   connected(peer: number): boolean;
   /**
-   * Dropped if there is no connection. Messages from one callback are sent together; so are commands from one turn of
-   * the event loop.
+   * Sends a message, or drops it if there is no connection. Messages from one callback are sent together, and so are
+   * forwarded commands from one turn of the event loop.
    */
   send(peer: number, message: PeerMessage): void;
-  /** Sends pings on idle connections, and closes those that were silent for longer than `silenceMs`. */
+  /** Sends pings on idle connections, and closes the connections that received nothing for longer than `silenceMs`. */
   pulse(silenceMs: number): void;
   close(): Promise<void>;
 }
@@ -71,9 +75,9 @@ interface Link {
   claims: Map<Socket, bigint>;
   /** The number in this server's hello to the peer. */
   nonce: bigint;
-  /** How often it was dialled since the peer was last proven to be there; the pauses grow with it. */
+  /** How often the peer was dialled since it last proved its identity. The retry delay grows with this number. */
   attempts: number;
-  /** The reason that the peer last gave for refusing the connection. */
+  /** The reason that the peer last gave for rejecting the connection. */
   refusal: string | undefined;
   retry: Cancel | undefined;
   lastSent: number;
@@ -82,8 +86,7 @@ interface Link {
   connected: boolean;
 }
 
-const firstRetryMs = 5;
-const longestRetryMs = 1000;
+const retryPolicy = { firstMs: 5, maxMs: 1000, factor: 1.5 };
 /** How long a connection may take to show that it is a peer's, in milliseconds. */
 const proofMs = 5000;
 /** How many connections may claim to be the same peer's at a time. */
@@ -93,7 +96,7 @@ const maxClaims = 16;
 interface Connections {
   readonly options: LinksOptions;
   readonly links: ReadonlyMap<number, Link>;
-  /** From peers and unknown clients. */
+  /** All incoming connections, from peers and from unknown clients. */
   readonly incoming: Set<Socket>;
   closed: boolean;
 }
@@ -102,7 +105,7 @@ interface Connections {
 interface Caller {
   readonly socket: Socket;
   hello: Hello | undefined;
-  /** The link of the peer that it claims to be. */
+  /** The link of the peer that the caller claims to be. */
   link: Link | undefined;
   /** Whether that claim is proven. */
   trusted: boolean;
@@ -168,7 +171,7 @@ function createLink(peer: PeerConfig): Link {
   };
 }
 
-/** Reports when both connections are open, and when they aren't any more. */
+/** Calls `onConnected` when both connections have opened, and `onDisconnected` when one of them has closed. */
 function update({ options, closed }: Connections, link: Link): void {
   const connected = link.open && link.accepted !== undefined;
   if (connected === link.connected || closed) return;
@@ -195,7 +198,7 @@ function dial(connections: Connections, link: Link): void {
     echo(link, link.claims.values());
     update(connections, link);
   });
-  // A peer only answers on this connection to refuse it.
+  // The only message that a peer sends on this connection is a rejection.
   const onAnswer = (message: PeerMessage) => {
     if (message.kind !== 'refused') return;
     if (message.reason !== link.refusal)
@@ -212,7 +215,7 @@ function dial(connections: Connections, link: Link): void {
     link.corked = false;
     update(connections, link);
     if (connections.closed) return;
-    const delay = Math.min(longestRetryMs, firstRetryMs * 1.5 ** link.attempts++);
+    const delay = computeBackoffDelay(retryPolicy, link.attempts++);
     link.retry = clock.after(delay, () => dial(connections, link));
   });
 }
@@ -244,8 +247,8 @@ function send(link: Link, message: PeerMessage, now: number): void {
       link.corked = false;
       dialled.uncork();
     };
-    // Forwarded commands come one by one from many clients, and reports can wait; other messages come together, and
-    // somebody waits for them.
+    // Forwarded commands come one by one from many clients, and session reports can wait, so both are collected for a
+    // whole turn of the event loop. Other messages are produced together, and somebody waits for them.
     if (message.kind === 'forward' || message.kind === 'touch') setImmediate(release);
     else queueMicrotask(release);
   }
@@ -253,7 +256,10 @@ function send(link: Link, message: PeerMessage, now: number): void {
   dialled.write(encodePeerMessage(message));
 }
 
-/** Sends back the numbers of all who claim to be the peer, so that the real one can prove it. */
+/**
+ * Sends the peer the nonces of all connections that claim to be the peer's. The peer finds its own among them, and then
+ * trusts this connection.
+ */
 function echo(link: Link, nonces: Iterable<bigint>): void {
   if (!link.dialled || !link.open) return;
   for (const nonce of new Set(nonces)) link.dialled.write(encodePeerMessage({ kind: 'echo', nonce }));
@@ -317,7 +323,7 @@ function refuse(socket: Socket, reason: string, foreign = false): void {
   socket.destroySoon();
 }
 
-/** Adds a connection that claims to be a peer's, until that is proven. */
+/** Validates a hello, and registers its connection as an unproven claim to be the peer's. */
 function claim(connections: Connections, socket: Socket, hello: Hello): Link | undefined {
   const { options, links } = connections;
   const { protocol, from, to, nonce } = hello;

@@ -1,6 +1,6 @@
 /**
- * The messages between servers on the quorum port: frames with an int32 length, one byte for the kind, and a body in
- * jute.
+ * The messages between servers on the quorum port. Each is a frame with an int32 length, an int32 for the kind, and a
+ * body in jute. Servers of released versions speak this protocol too.
  */
 import {
   type Bodies,
@@ -20,8 +20,8 @@ import type { RaftMessage } from '../raft/messages.ts';
 
 export const peerProtocol = 2;
 /**
- * Frames between servers may contain a whole snapshot. Text, as from an HTTP client on the wrong port, reads as a
- * longer one.
+ * Frames between servers may contain a whole snapshot. The limit is still low enough to reject text, such as an HTTP
+ * request to the wrong port, whose first four bytes read as a greater length.
  */
 export const maxPeerFrameBytes = 0x1fff_ffff;
 
@@ -39,16 +39,19 @@ export interface Hello {
 }
 
 export type PeerMessage =
-  /** The first message of a connection; any other is refused. */
+  /** The first message of a connection. A connection that begins with any other is closed. */
   | { kind: 'hello'; hello: Hello }
   /** The number in the receiver's own hello, which only the server at the sender's configured address can know. */
   | { kind: 'echo'; nonce: bigint }
-  /** The connection is refused; the receiver logs the reason. */
+  /**
+   * The sender rejects the connection, and the receiver logs the reason. `foreign`: their data is of different
+   * ensembles.
+   */
   | { kind: 'refused'; reason: string; foreign: boolean }
   | { kind: 'raft'; message: RaftMessage }
   /** A command for the leader's log. */
   | { kind: 'forward'; command: Buffer }
-  /** Sessions whose clients were heard from. */
+  /** A follower reports the sessions whose clients were active. */
   | { kind: 'touch'; sessions: readonly bigint[] }
   /** Keeps the connection alive. */
   | { kind: 'ping' };

@@ -1,8 +1,10 @@
 /**
- * Raft (D. Ongaro, J. Ousterhout: "In Search of an Understandable Consensus Algorithm", 2014; pre-vote and check-quorum
- * from Ongaro's dissertation, 2014) without clock, disk or network: the inputs here change one record, depending on the
- * server's role, and `takeOutput` returns what must be saved and sent. Elections are quick if nobody can be leading (at
- * the first start, or after the connection to the leader ended) and patient if a leader may only be slow.
+ * Raft without clock, disk or network. The functions here take the inputs and change one `Raft` record, and
+ * `takeOutput` returns what must be saved and sent. The election timeout is short if nobody can be leading (at the
+ * first start, or after the connection to the leader ended), and long if a leader may only be slow.
+ *
+ * Sources: D. Ongaro, J. Ousterhout: "In Search of an Understandable Consensus Algorithm", 2014; pre-vote and
+ * check-quorum from Ongaro's dissertation, 2014.
  */
 import { countVote, onPreVoteReply, onVoteReply, startPreVote } from './candidate.ts';
 import { isLed, onAppend, onHeartbeat, onPreVote, onResign, onSnapshot, onVote } from './follower.ts';
@@ -35,11 +37,11 @@ export function step(raft: Raft, from: number, message: RaftMessage, now: number
   handlers[message.type](raft, from, message as never, now);
 }
 
-/** Handles that time has passed. */
+/** Sends heartbeats or starts an election, if the deadline for that has passed. */
 export function tick(raft: Raft, now: number): void {
   if (now < nextDeadline(raft)) return;
   if (raft.role === 'leader') beat(raft, now);
-  // The election timeout was extended since the leader was last heard from.
+  // The election timeout was extended since the leader's last message, so the deadline moves.
   else if (isLed(raft, now)) raft.electionDeadline = raft.leaderHeard + raft.electionMs;
   // The lost entries may be committed, so only others can lead.
   else if (raft.lost) raft.electionDeadline = patientDeadline(raft, now);
@@ -55,7 +57,7 @@ export function nextDeadline(raft: Raft): number {
   return raft.role === 'leader' ? raft.heartbeatDeadline : raft.electionDeadline;
 }
 
-/** Call it when both connections with this peer are open; earlier messages may be lost. */
+/** Call this when both connections with the peer have opened. Earlier messages to the peer may have been lost. */
 export function peerConnected(raft: Raft, peer: number, now: number): void {
   if (!raft.others.includes(peer)) return;
   const couldElect = canElect(raft);
@@ -83,7 +85,7 @@ export function peerDisconnected(raft: Raft, peer: number, now: number): void {
   }
 }
 
-/** Call it when the output of `takeOutput` is on disk, in the same order. */
+/** Call this when a `Save` from `takeOutput` is on disk. Saves must be reported in their order. */
 export function noteSaved(raft: Raft, save: Save, now: number): void {
   // The saved entries may have been replaced in memory meanwhile; a later save covers that.
   if (raft.log.termAt(save.lastIndex) === save.lastTerm) raft.savedIndex = Math.max(raft.savedIndex, save.lastIndex);

@@ -25,7 +25,10 @@ export function onAppend(raft: Raft, from: number, m: MessageOf<'append'>, now: 
   acknowledge(raft, from, Math.max(last, raft.commit));
 }
 
-/** The last index at which the logs may match, if the leader's entries don't fit this log. */
+/**
+ * Checks whether the leader's entries continue this log.
+ * @returns undefined if they do; otherwise the last index at which the two logs may still match
+ */
 function lastPossible({ log, commit }: Raft, { prevIndex, prevTerm }: MessageOf<'append'>): number | undefined {
   if (prevIndex > log.lastIndex) return log.lastIndex;
   // Committed entries are always the same as the leader's, even if they aren't in memory any more.
@@ -55,7 +58,9 @@ function reject({ output, term }: Raft, to: number, rejected: number, hint: numb
   output.send.push({ to, message: { type: 'appendReply', term, ok: false, rejected, hint } });
 }
 
-/** Acknowledges all entries up to `match` once they are on disk. Only the last such answer is sent. */
+/**
+ * Acknowledges all entries up to `match` once they are on disk. A later acknowledgement replaces one that still waits.
+ */
 function acknowledge({ output: { afterSave }, term }: Raft, to: number, match: number): void {
   const waiting = afterSave.at(-1);
   if (waiting?.to === to && waiting.message.type === 'appendReply' && waiting.message.term === term) afterSave.pop();
@@ -97,8 +102,8 @@ export function onResign(raft: Raft, from: number, m: MessageOf<'resign'>, now: 
 
 export function onPreVote(raft: Raft, from: number, m: MessageOf<'preVote'>, now: number): void {
   const { favourite, log } = raft;
-  // Servers that start or lose their leader at the same time would all become candidates at once. So one is encouraged
-  // at a time, and of two candidates the one with the lower id.
+  // Servers that start or lose their leader at the same time would all become candidates at once. So a server grants
+  // its pre-vote to only one candidate at a time, and of two pre-candidates with equal logs, the lower id wins.
   const favours = favourite === undefined || favourite.candidate === from || favourite.until <= now;
   const equal = m.lastIndex === log.lastIndex && m.lastTerm === log.lastTerm;
   const prior = raft.role === 'preCandidate' && raft.id < from && equal;
@@ -129,7 +134,7 @@ export function onVote(raft: Raft, from: number, m: MessageOf<'vote'>, now: numb
   raft.output.afterSave.push({ to: from, message: { type: 'voteReply', term: raft.term, granted } });
 }
 
-/** Whether there seems to be a leader. */
+/** Whether this server leads, or has a connected leader whose last message came within the election timeout. */
 export function isLed({ role, leader, leaderHeard, connected, electionMs }: Raft, now: number): boolean {
   return role === 'leader' || (leader !== undefined && connected.has(leader) && now - leaderHeard < electionMs);
 }

@@ -4,7 +4,7 @@ import { acknowledged, createProgress, type Progress, probeAgain, refused } from
 import type { Raft } from './state.ts';
 import { become, followNobody } from './transitions.ts';
 
-/** After this many heartbeats without an acknowledgement of delivered entries, it counts as lost. */
+/** After this many heartbeats without an acknowledgement of delivered entries, the acknowledgement counts as lost. */
 const patienceBeats = 8;
 /** The number of unacknowledged messages with entries per follower; the number of entries and bytes in a message. */
 const maxInFlight = 64;
@@ -39,11 +39,17 @@ export function beat(raft: Raft, now: number): void {
     for (const to of connected) output.send.push({ to, message: { type: 'resign', term } });
     followNobody(raft, term, now);
   }
-  for (const [to, { mode, next, snapshotIndex, match }] of raft.followers) {
+  for (const [to, follower] of raft.followers) {
     if (!connected.has(to)) continue;
-    const sent = mode === 'replicate' ? next - 1 : mode === 'snapshot' ? snapshotIndex : 0;
-    output.send.push({ to, message: { type: 'heartbeat', term, commit: Math.min(raft.commit, match), sent } });
+    const commit = Math.min(raft.commit, follower.match);
+    output.send.push({ to, message: { type: 'heartbeat', term, commit, sent: lastSentIndex(follower) } });
   }
+}
+
+/** The index of the last entry that the follower should have received. It is 0 while the leader probes its log. */
+function lastSentIndex({ mode, next, snapshotIndex }: Progress): number {
+  if (mode === 'replicate') return next - 1;
+  return mode === 'snapshot' ? snapshotIndex : 0;
 }
 
 function lostMajority(raft: Raft, now: number): boolean {
@@ -89,7 +95,10 @@ export function advanceCommit(raft: Raft): void {
   if (index > raft.commit && log.termAt(index) === raft.term) raft.commit = index;
 }
 
-/** Sends a follower missing entries, as far as they are in memory and it keeps up. */
+/**
+ * Sends a follower the entries that it lacks, as fast as it acknowledges them. If they are no longer in memory, a
+ * snapshot is requested instead.
+ */
 export function replicate(raft: Raft, peer: number, follower: Progress): void {
   const { log, term, commit, output } = raft;
   if (!raft.connected.has(peer)) return;
@@ -102,12 +111,10 @@ export function replicate(raft: Raft, peer: number, follower: Progress): void {
       output.snapshotFor.push(peer);
       return;
     }
-    const more = prevIndex < log.lastIndex;
-    if (follower.mode === 'probe') {
-      if (follower.probing) return;
-      follower.probing = true;
-    } else if (more ? follower.inFlight.length >= maxInFlight : follower.commitSent >= commit) return;
-    const entries = more ? log.slice(follower.next, maxEntries, maxBytes) : [];
+    const hasUnsentEntries = prevIndex < log.lastIndex;
+    if (!shouldSendAppend(follower, hasUnsentEntries, commit)) return;
+    if (follower.mode === 'probe') follower.probing = true;
+    const entries = hasUnsentEntries ? log.slice(follower.next, maxEntries, maxBytes) : [];
     output.send.push({ to: peer, message: { type: 'append', term, prevIndex, prevTerm, commit, entries } });
     follower.commitSent = Math.min(commit, prevIndex + entries.length);
     if (follower.mode === 'probe') return;
@@ -115,6 +122,12 @@ export function replicate(raft: Raft, peer: number, follower: Progress): void {
     if (entries.length > 0) follower.inFlight.push(follower.next - 1);
     if (follower.next > log.lastIndex) return;
   }
+}
+
+/** Probes go out one at a time. Without new entries, an append is sent only to announce a newer commit index. */
+function shouldSendAppend(follower: Progress, hasUnsentEntries: boolean, commit: number): boolean {
+  if (follower.mode === 'probe') return !follower.probing;
+  return hasUnsentEntries ? follower.inFlight.length < maxInFlight : follower.commitSent < commit;
 }
 
 /** Sends a follower the snapshot that it needs, see `RaftOutput`. */

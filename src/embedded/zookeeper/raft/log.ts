@@ -119,8 +119,9 @@ function sum(entries: readonly Entry[]): number {
 const chunkBytes = 1 << 16;
 
 /**
- * Copies data into chunks of its own, one after the other. Neighbouring entries are dropped together, which frees their
- * chunk; in the pool that all buffers share, each would keep unrelated data in memory.
+ * Returns a function that copies entries' data, one after the other, into chunks that belong to this log. Neighbouring
+ * entries are dropped together, which frees their chunk. In Node's shared buffer pool, each entry would keep unrelated
+ * data in memory.
  */
 function createPacker(): (data: Buffer) => Buffer {
   let chunk = Buffer.alloc(0);

@@ -9,18 +9,19 @@ export interface Progress {
    * come; snapshot: a snapshot is being sent.
    */
   mode: 'probe' | 'replicate' | 'snapshot';
-  /** In mode probe: whether a message is under way. In mode snapshot: the snapshot's index, 0 before it is sent. */
+  /** In probe mode, whether a probe is awaiting its response. */
   probing: boolean;
+  /** In snapshot mode, the snapshot's index. It is 0 until the snapshot is sent. */
   snapshotIndex: number;
   /** Last indexes of the unacknowledged messages with entries. */
   inFlight: number[];
-  /** The number of heartbeats that were answered while entries remained unacknowledged. */
+  /** The number of heartbeat replies that came while entries remained unacknowledged. */
   waits: number;
   /** The highest commit index that was sent to the follower. */
   commitSent: number;
-  /** When the leader last heard from it. */
+  /** When the leader last received a message from the follower. */
   heard: number;
-  /** When the connection to it was lost; undefined while there is one. */
+  /** When the connection to the follower was lost; undefined while it is connected. */
   disconnectedAt: number | undefined;
 }
 
@@ -39,7 +40,7 @@ export function createProgress(lastIndex: number, now: number, connected: boolea
   };
 }
 
-/** Returns to mode probe, because something was lost. */
+/** Returns to probe mode, because a message was lost or the logs don't match. */
 export function probeAgain(progress: Progress, next = progress.match + 1): void {
   progress.mode = 'probe';
   progress.next = Math.max(progress.match + 1, next);
@@ -49,7 +50,7 @@ export function probeAgain(progress: Progress, next = progress.match + 1): void 
   progress.waits = 0;
 }
 
-/** Handles that the follower has acknowledged all entries up to `match`. */
+/** Records that the follower has acknowledged all entries up to `match`. */
 export function acknowledged(progress: Progress, match: number): void {
   progress.match = Math.max(progress.match, match);
   progress.waits = 0;
@@ -65,11 +66,11 @@ export function acknowledged(progress: Progress, match: number): void {
   }
 }
 
-/** Handles that the follower's log doesn't match at `rejected`. Answers to outdated messages are ignored. */
+/** Records that the follower's log doesn't match at `rejected`. Replies to outdated messages are ignored. */
 export function refused(progress: Progress, rejected: number, hint: number): void {
   if (progress.mode === 'snapshot') return;
   if (progress.mode === 'probe' ? rejected !== progress.next - 1 : rejected <= progress.match) return;
-  // It has restarted with a damaged disk, and lacks entries that it had acknowledged.
+  // The follower has restarted with a damaged disk, and lacks entries that it had acknowledged.
   if (rejected <= progress.match) progress.match = Math.min(progress.match, hint);
   probeAgain(progress, Math.min(rejected, hint + 1));
 }

@@ -5,8 +5,8 @@ import type { Progress } from './progress.ts';
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader';
 
 /**
- * The state of the consensus on one server; the functions of this folder change it. Times are `now`'s, in milliseconds;
- * Infinity: not before another input.
+ * One server's Raft state, which the functions of this folder change. Times are milliseconds on the clock of their
+ * `now` parameter. A deadline of Infinity means that nothing is due before another input.
  */
 export interface Raft {
   readonly id: number;
@@ -15,8 +15,8 @@ export interface Raft {
   readonly majority: number;
   readonly heartbeatMs: number;
   /**
-   * A leader that wasn't heard from for this long (randomly extended by up to a fifth) is replaced. Can be changed at
-   * any time.
+   * The election timeout: a leader that sends nothing for this long (randomly extended by up to a fifth) is replaced.
+   * It can be changed at any time.
    */
   electionMs: number;
   readonly quickElectionMs: readonly [number, number];
@@ -31,8 +31,9 @@ export interface Raft {
   /** Entries up to here are on this server's disk. */
   savedIndex: number;
   /**
-   * The last entry that the log had before a damaged disk lost a part of it. Other servers may rely on this one having
-   * it. So until the log reaches that far again, this server votes as if it had the entries, and isn't a candidate.
+   * The last entry that the log had before a damaged disk lost a part of it. Other servers may rely on this server
+   * having that entry. So until the log reaches that far again, this server votes as if it had the entries, and is no
+   * candidate.
    */
   lost: Position | undefined;
   /** Peers with open connections. */
@@ -43,21 +44,21 @@ export interface Raft {
   electionDeadline: number;
   /** The number of elections since there was a leader. */
   attempts: number;
-  /** The candidate that this server last encouraged, and until when it encourages no other. */
+  /** The candidate that last got this server's pre-vote, and until when no other candidate gets it. */
   favourite: { candidate: number; until: number } | undefined;
 
-  /** The answers to a vote or a pre-vote: who agrees, and who doesn't. */
+  /** The servers that have granted the current vote or pre-vote, and those that have denied it. */
   readonly votes: Set<number>;
   readonly refusals: Set<number>;
 
-  /** Only on the leader. */
+  /** The progress of each follower. Only the leader has entries here. */
   readonly followers: Map<number, Progress>;
   heartbeatDeadline: number;
   /** Index of the entry with which the leader started its term. */
   termStart: number;
 
-  /** The next output of `takeOutput`. */
-  readonly unsaved: { state: boolean; snapshot: Save['snapshot'] /** The first such entry. */; from: number };
+  /** What `takeOutput` must save next: whether term or vote changed, a snapshot, and the first unsaved entry's index. */
+  readonly unsaved: { state: boolean; snapshot: Save['snapshot']; from: number };
   output: Omit<RaftOutput, 'save'>;
 }
 
@@ -82,9 +83,7 @@ export interface Save {
   term: number;
 }
 
-/**
- * The position of an entry. Of two logs, the one whose last entry has the higher term has more, or else the longer one.
- */
+/** The end of a log. The log with the higher last term is more up to date; with equal terms, the longer log is. */
 export interface Position {
   readonly lastIndex: number;
   readonly lastTerm: number;

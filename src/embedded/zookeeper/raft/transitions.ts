@@ -33,7 +33,9 @@ export function canElect(raft: Raft): boolean {
   return raft.connected.size + 1 >= raft.majority;
 }
 
-/** Whether a log that ends here has everything that may be committed of one that ends at `other`. */
+/**
+ * Whether the first log is at least as up to date as `other`, so that it has all entries that may be committed there.
+ */
 export function reaches({ lastIndex, lastTerm }: Position, other: Position): boolean {
   return lastTerm > other.lastTerm || (lastTerm === other.lastTerm && lastIndex >= other.lastIndex);
 }
@@ -45,7 +47,7 @@ export function quickDeadline(raft: Raft, now: number): number {
   return now + Math.min(quick, between(raft, 1, 2) * raft.electionMs);
 }
 
-/** When to start an election if the leader, which was just heard from, stays silent. */
+/** When to start an election if the leader, whose message has just arrived, sends nothing more. */
 export function patientDeadline(raft: Raft, now: number): number {
   return now + between(raft, 1, 1.2) * raft.electionMs;
 }

@@ -31,7 +31,7 @@ function append({ options, raft, schedule }: Replica, command: Buffer): void {
   schedule();
 }
 
-/** On a follower: tells the leader which sessions were heard from. */
+/** On a follower: reports to the leader which sessions were active. */
 export function touch({ following, links }: Replica, sessions: readonly bigint[]): void {
   if (following) links.send(following.leader, { kind: 'touch', sessions });
 }

@@ -48,7 +48,7 @@ export function createReplica(options: ReplicaOptions): Replica {
       votedFor: recovered.votedFor,
       lost: recovered.loss,
       commit: snapshots.index,
-      // A little less than a pulse, so that each pulse sends one.
+      // This is a little less than the interval of the pulses, so that each pulse sends a heartbeat.
       heartbeatMs: config.tickTime * 0.4,
       electionMs: config.tickTime * config.syncLimit,
       quickElectionMs: [5, 25],
@@ -112,7 +112,7 @@ function onceATurn(work: () => void): () => void {
   };
 }
 
-/** A bug ends only this service, which is restarted, and not everything else in the process. */
+/** Runs `work`, and fails the replica if it throws. So a bug restarts only this service, and not the whole process. */
 function attempt(replica: Replica, work: () => void): void {
   if (replica.stopped) return;
   try {
@@ -168,7 +168,7 @@ function onMessage(replica: Replica, peer: number, message: PeerMessage): void {
       updateFollowing(replica);
       updateTarget(replica, peer, m);
       replica.schedule();
-      // After that, so that the report leaves together with the answer to the heartbeat.
+      // This comes after `step`, so that the session report is sent together with the reply to the heartbeat.
       if (m.type === 'heartbeat' && replica.following?.leader === peer) options.onLeaderBeat();
     } else if (message.kind === 'forward') takeForwarded(replica, message.command, peer);
     else if (message.kind === 'touch' && raft.role === 'leader') options.onTouched(message.sessions, peer);

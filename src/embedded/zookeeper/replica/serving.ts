@@ -31,19 +31,19 @@ export function updateFollowing(replica: Replica): void {
   setServing(replica, false);
 }
 
-/** Takes from the leader's message how much must be applied before this server may serve. */
+/** Learns from the leader's message up to which index this follower must apply the log before it may serve clients. */
 export function updateTarget({ following, raft }: Replica, peer: number, m: RaftMessage): void {
   if (following?.leader !== peer || following.target !== undefined) return;
-  // The leader's commit index covers all acknowledged entries once it covers one of its own term. A heartbeat only has
-  // the part of it that this server is known to have.
+  // The leader's commit index covers all acknowledged entries once it covers an entry of the leader's own term. A
+  // heartbeat carries the commit index only as far as this follower is known to have the entries.
   const showsCommit = m.type === 'append' || (m.type === 'heartbeat' && m.sent > 0 && m.commit === m.sent);
   if (showsCommit && m.term === following.term && raft.log.termAt(m.commit) === m.term) following.target = m.commit;
 }
 
 export function updateServing(replica: Replica): void {
   const { machine, leading, raft, following, appliedIndex } = replica;
-  // An ensemble without a name has no data yet; the name must come first, so that the data can be recognised as its
-  // own.
+  // An ensemble without a name has no data yet. It gets its name before any data, so that servers can tell whose data
+  // they have.
   if (machine.state.ensemble === '') return;
   const needed = leading ? raft.termStart : following?.target;
   if (needed !== undefined && appliedIndex >= needed) setServing(replica, true);
@@ -55,7 +55,10 @@ export function setServing(replica: Replica, serving: boolean): void {
   replica.options.onServing(serving);
 }
 
-/** Whether it can't serve clients, but is connected to enough servers to do so soon. */
+/**
+ * Whether this server can't serve clients yet, but is connected to enough servers (or has only just started) to do so
+ * soon.
+ */
 export function isElecting({ serving, links, raft, hostClock }: Replica): boolean {
   const reached = raft.others.filter((peer) => links.connected(peer)).length;
   return !serving && (reached + 1 >= raft.majority || hostClock.now() < startUpMs);

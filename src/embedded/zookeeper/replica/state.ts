@@ -25,13 +25,13 @@ export interface ReplicaOptions {
    * applied here), or must stop.
    */
   onServing: (serving: boolean) => void;
-  /** Called about twice a tick; see HostClock. */
+  /** Called about twice a tick, with how many milliseconds the pulse was late. */
   onPulse: (lateMs: number) => void;
-  /** Called when the leader was heard from. It gets an answer in a moment, in which other messages can be included. */
+  /** Called at each heartbeat of the leader. Messages that are sent from the callback leave together with the reply. */
   onLeaderBeat: () => void;
   /** Called when this server begins or ceases to lead. */
   onLeading: (leading: boolean) => void;
-  /** Called on the leader with the sessions that a follower has heard from. */
+  /** Called on the leader with the sessions that a follower has reported as active. */
   onTouched: (sessions: readonly bigint[], server: number) => void;
   /** Called when the replica can't continue: the disk failed, or its data belongs to another ensemble. */
   onFailure: (reason: string) => void;
@@ -54,7 +54,8 @@ export interface Replica {
 
   leading: boolean;
   /**
-   * The leader that this server follows, while both connections are open; `target`: what it had committed at that time.
+   * The leader that this server follows, while both connections are open. `target` is the leader's commit index when
+   * the following began; this server must apply that much before it serves clients.
    */
   following: { readonly leader: number; readonly term: number; target?: number } | undefined;
   /** See `onServing`. */
@@ -76,9 +77,12 @@ export interface Snapshots {
   size: number;
   /** The bytes in the log since then. */
   bytesSince: number;
-  /** Whether one is being written. */
+  /** Whether a snapshot is being written. */
   writing: boolean;
-  /** A random factor that makes the next one earlier or later, so that the servers don't all take theirs at once. */
+  /**
+   * A random factor from 0.5 to 1 for the thresholds of the next snapshot, so that the servers don't all take theirs at
+   * once.
+   */
   patience: number;
   /** The last snapshot from the leader. */
   received: { readonly data: Buffer; readonly state: State } | undefined;
@@ -86,7 +90,7 @@ export interface Snapshots {
   readonly sending: Map<number, StateEncoder>;
 }
 
-/** Sentences about problems with the data that the user should know and no other part reports. */
+/** Describes problems with the data that the user should know about, and that nothing else reports. */
 export function troublesOf({ options, storage, raft, leftOut }: Replica): string[] {
   const { loss } = storage.recovered;
   if (!loss) return leftOut;

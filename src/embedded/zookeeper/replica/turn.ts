@@ -1,4 +1,7 @@
-/** Handles the consequences of all inputs at the end of a turn of the event loop. */
+/**
+ * Processes the results of all Raft inputs once per turn of the event loop: sends messages, writes to the disk, applies
+ * committed entries, and takes snapshots.
+ */
 import { applicable, compact, nextDeadline, takeOutput, tick } from '../raft/core.ts';
 import { acknowledgedByAll } from '../raft/leader.ts';
 import type { Envelope } from '../raft/messages.ts';
@@ -17,12 +20,12 @@ const backlogBytes = 64 << 20;
 /** While a follower lags, dropping fewer entries isn't worth the effort. */
 const leastShortening = 500;
 
-/** The server's log names all of them. */
+/** The most skipped entries that `srvr` reports. The server's log names all of them. */
 const mostLeftOut = 5;
 
 export function settle(replica: Replica): void {
   const { options, raft, machine } = replica;
-  // First, so that a new leader's proposals are sent with the entry that starts its term.
+  // The role is updated first, so that a new leader's proposals are sent with the entry that starts its term.
   updateRole(replica);
   for (let output = takeOutput(raft); output; output = takeOutput(raft)) carryOut(replica, output);
   applyCommitted(replica);
@@ -67,7 +70,7 @@ function applyCommitted(replica: Replica): void {
   }
 }
 
-/** Applied entries aren't needed in memory; those on disk are removed when a snapshot is stored. */
+/** Drops applied entries from memory. The entries on disk are removed separately, when a snapshot is stored. */
 function shortenLog({ raft, appliedIndex }: Replica): void {
   const { log } = raft;
   if (log.bytes < 2 * trailingBytes) return;
@@ -76,7 +79,7 @@ function shortenLog({ raft, appliedIndex }: Replica): void {
   compact(raft, Math.min(log.oldestWithin(appliedIndex, trailingBytes) - 1, waited));
 }
 
-/** A leader sends heartbeats with the pulse. */
+/** Schedules the election timeout. A leader needs no timer, since it sends its heartbeats with the pulse. */
 function setAlarm(replica: Replica): void {
   const { hostClock, raft, leading, schedule } = replica;
   hostClock.wakeAt(leading ? Number.POSITIVE_INFINITY : nextDeadline(raft), () => {

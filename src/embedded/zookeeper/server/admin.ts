@@ -1,4 +1,6 @@
-/** The admin server: the answers of the admin commands as JSON over HTTP. Source: what ZooKeeper 3.8.0 answered. */
+/**
+ * The admin server, which serves the admin commands as JSON over HTTP. Source: recorded responses of ZooKeeper 3.8.0.
+ */
 import { hostname } from 'node:os';
 import { createHttpServer, type HttpServer } from '../../../support/http-server.ts';
 import type { Logger } from '../../../support/logger.ts';
@@ -19,7 +21,7 @@ type Command = (context: WordContext) => Record<string, unknown>;
 
 interface AdminCommand {
   names: readonly [string, ...string[]];
-  /** Whether it answers even while the server doesn't serve clients. */
+  /** Whether the command works even while the server doesn't serve clients. */
   always?: boolean;
   answer: Command;
 }

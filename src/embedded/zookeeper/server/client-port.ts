@@ -22,7 +22,10 @@ export interface ClientPortOptions {
   network: Network;
   clock: Clock;
   log: Logger;
-  /** The replica needs the clients and vice versa; it exists before the first connection. */
+  /**
+   * This is a function because the replica and the client port need each other. The replica exists before the first
+   * connection.
+   */
   replica: () => Replica;
 }
 
@@ -43,7 +46,7 @@ export function createClientPort({ replica, ...options }: ClientPortOptions): Cl
     inWork: 0,
     watches: new Watches(notify),
     stats: createServerStats(),
-    // Always different, even with a fixed seed.
+    // The number must differ at each start, so it doesn't come from the seeded generator.
     run: randomInt(0x7fff_ffff),
     sequence: 0,
     waiting: new Map(),
@@ -56,7 +59,7 @@ export function createClientPort({ replica, ...options }: ClientPortOptions): Cl
   return port;
 }
 
-/** The real server's scheme: the server's id in the highest byte, then the time. */
+/** Follows upstream's scheme: the server's id in the highest byte, then the time. */
 function firstSessionId(server: number, time: number): bigint {
   // A standalone server without an id counts as server 1.
   return BigInt.asIntN(64, (BigInt(server || 1) << 56n) | BigInt.asUintN(56, BigInt(Math.floor(time)) << 16n));
@@ -116,7 +119,7 @@ function forget(connection: Connection): void {
   if (bySession.get(connection.sessionId) === connection) bySession.delete(connection.sessionId);
 }
 
-/** The first four bytes are a length or an admin command. */
+/** Reads a connection's first four bytes, which are either the length of a frame or a four-letter admin command. */
 function listenForWord(connection: Connection): void {
   const { socket, port } = connection;
   let head: Buffer = Buffer.alloc(0);

@@ -1,12 +1,12 @@
 /**
- * Clients in this server's own process: the node's master, agent, Marathon and Mesos-DNS. They run whenever the server
- * does, so their sessions last while they are connected, and they needn't prove with pings that they are there.
+ * Recognises the clients in this server's own process: the node's master, agent, Marathon and Mesos-DNS. They run
+ * whenever the server does, so their sessions last while they are connected, and they needn't send frequent pings.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 
 export interface Companions {
-  /** Whether this process itself has opened the connection that a server got from there. */
+  /** Whether this process itself has opened the connection that comes from this address and port. */
   includes(address: string, port: number): boolean;
   close(): void;
 }
@@ -30,7 +30,7 @@ export function findCompanions(): Companions {
   };
 }
 
-/** How long a companion may take sessions to last, in milliseconds: it sends a ping four times in that time. */
+/** The least session timeout that a client in this process is granted. It sends only four pings in that time. */
 const leastMs = 60_000;
 
 export function timeoutFor(companion: boolean, timeoutMs: number): number {

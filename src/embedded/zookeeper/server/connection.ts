@@ -15,7 +15,10 @@ import { answerPending, onRequest } from './requests.ts';
 import { type ClientPort, type Connection, now } from './state.ts';
 import { submit } from './submissions.ts';
 
-/** Clients wait for the response to their first frame; others must not make the server store more frames than this. */
+/**
+ * ZooKeeper clients wait for the response to their first frame. For a client that doesn't, at most this many are
+ * stored.
+ */
 const maxEarlyFrames = 100;
 
 export function createConnection(port: ClientPort, socket: Socket): Connection {
@@ -103,7 +106,7 @@ function onConnectRequest(connection: Connection, frame: Buffer): void {
     return;
   }
   connection.phase = 'connecting';
-  // If the client has seen a later state than this server, another server may serve it.
+  // A client that has seen a later state than this server's is disconnected, so that it tries another server.
   const isServed = replica.serving && request.lastZxidSeen <= BigInt(replica.machine.lastZxid);
   // This runs while the log is applied: a client's input may end its connection, never the replica.
   const done = ({ outcome }: Applied) =>

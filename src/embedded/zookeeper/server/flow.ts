@@ -53,8 +53,8 @@ export function updateFlow({ held, congested, socket }: Connection): void {
 }
 
 /**
- * Counts a new request. If there are too many, clients that are waiting for an answer have to wait with their next
- * request.
+ * Counts a new outstanding request. If the server has too many, it stops reading from a client that already awaits a
+ * reply.
  */
 export function beginWork(connection: Connection): void {
   const { port } = connection;
@@ -81,7 +81,10 @@ function hold(connection: Connection, held: boolean): void {
   updateFlow(connection);
 }
 
-/** When the client was last heard from. One in this process, or that this server doesn't read from, isn't silent. */
+/**
+ * When the client was last active. A client in this process, or one that the server has stopped reading from, counts as
+ * active now.
+ */
 export function lastHeard({ companion, held, heardAt, port }: Connection): number {
   return companion || held ? now(port) : heardAt;
 }
@@ -104,7 +107,10 @@ export function destroy(connection: Connection): void {
   connection.out = [];
 }
 
-/** Closes the connection if its bytes aren't a valid request. A bug that they trigger affects no other connection. */
+/**
+ * Runs `work`, and closes the connection if it throws. So invalid bytes, or a bug that they trigger, affect no other
+ * connection.
+ */
 export function guarded(connection: Connection, work: () => void): void {
   try {
     work();

@@ -1,4 +1,4 @@
-/** Requests that a server answers from its own copy of the state. */
+/** Handles the requests that a server serves from its own copy of the state, without the log: reads and watches. */
 import { addWatchModes, errorCodes, perms, watcherTypes } from '../../../protocols/zookeeper/constants.ts';
 import type {
   MultiReadOp,
@@ -11,7 +11,7 @@ import { type Identity, maskedAcl, permits } from '../state/acl.ts';
 import type { State } from '../state/machine.ts';
 import { Refusal } from '../state/refusal.ts';
 import { bytesOf, childNames, statOf, type Znode } from '../state/tree.ts';
-import type { Watches } from './watches.ts';
+import type { Watches, WatchKind } from './watches.ts';
 
 export interface ReadContext<C> {
   state: State;
@@ -34,7 +34,7 @@ export function read<C>(context: ReadContext<C>, request: Request): Answer | und
       return { op: 'ping', reply: {} };
     case 'exists': {
       if (request.path.includes('\0')) throw new Refusal(errorCodes.badArguments);
-      // Even if the node doesn't exist: the watch then reports its creation.
+      // The watch is set even if the node doesn't exist, and then reports the node's creation.
       if (request.watch) watches.add('data', request.path, connection);
       return { op: 'exists', reply: { stat: stat(context, find(context, request.path)) } };
     }
@@ -81,26 +81,35 @@ export function read<C>(context: ReadContext<C>, request: Request): Answer | und
     case 'setWatches2':
       watches.restore(request, state.tree, connection);
       return { op: request.op, reply: {} };
-    case 'addWatch': {
-      if (request.mode === addWatchModes.persistent) watches.add('persistent', request.path, connection);
-      else if (request.mode === addWatchModes.persistentRecursive) watches.add('recursive', request.path, connection);
-      else throw new Refusal(errorCodes.marshallingError);
+    case 'addWatch':
+      watches.add(watchKindOfMode(request.mode), request.path, connection);
       return { op: 'addWatch', reply: { err: 0 } };
-    }
     case 'checkWatches':
-    case 'removeWatches': {
-      if (!Object.values(watcherTypes).some((type) => type === request.type))
-        throw new Refusal(errorCodes.marshallingError);
-      if (!watches.has(request.type, request.path, connection)) throw new Refusal(errorCodes.noWatcher);
+    case 'removeWatches':
+      assertHasWatch(context, request.type, request.path);
       if (request.op === 'removeWatches') watches.remove(request.type, request.path, connection);
       return { op: request.op, reply: {} };
-    }
     default:
       return undefined;
   }
 }
 
-/** The limit for the answer of a multiRead, in bytes: one request may ask for a megabyte sixty thousand times. */
+/** @param mode one of `addWatchModes`, as the client sent it */
+function watchKindOfMode(mode: number): WatchKind {
+  if (mode === addWatchModes.persistent) return 'persistent';
+  if (mode === addWatchModes.persistentRecursive) return 'recursive';
+  throw new Refusal(errorCodes.marshallingError);
+}
+
+/** @param type one of `watcherTypes`, as the client sent it */
+function assertHasWatch<C>({ watches, connection }: ReadContext<C>, type: number, path: string): void {
+  if (!Object.values(watcherTypes).some((known) => known === type)) throw new Refusal(errorCodes.marshallingError);
+  if (!watches.has(type, path, connection)) throw new Refusal(errorCodes.noWatcher);
+}
+
+/**
+ * The limit for the reply to a multiRead, in bytes. One request could otherwise read a megabyte sixty thousand times.
+ */
 const maxReadBytes = 16 << 20;
 
 function readAll<C>(context: ReadContext<C>, ops: readonly MultiReadOp[]): MultiResult[] {
@@ -130,7 +139,7 @@ function stat<C>(context: ReadContext<C>, node: Znode) {
   return statOf(node, context.extendedTypes);
 }
 
-/** The real server accepts the empty path for the root here. */
+/** Upstream accepts the empty path for the root here. */
 function find<C>(context: ReadContext<C>, path: string): Znode {
   const node = context.state.tree.nodes.get(path === '' ? '/' : path);
   if (!node) throw new Refusal(errorCodes.noNode);

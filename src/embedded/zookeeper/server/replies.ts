@@ -4,15 +4,16 @@ import { encodeReply, encodeReplyHeader } from '../../../protocols/zookeeper/rec
 import type { Applied, Outcome } from '../state/machine.ts';
 
 /**
- * The reply to a request that went through the log; undefined: the connection is closed without one.
- * @param path of a sync
+ * Encodes the reply to a request that went through the log.
+ * @param path the path of a sync request
+ * @returns undefined if the connection must be closed without a reply
  */
 export function encodeOutcome(xid: number, applied: Applied, path: string | undefined): Buffer | undefined {
   const { outcome, zxid } = applied;
   const id = BigInt(zxid);
   switch (outcome.kind) {
     case 'error':
-      // The client is connected to another server by now: the real server closes this connection without a reply.
+      // The client is connected to another server by now. Upstream closes this connection without a reply.
       if (outcome.err === errorCodes.sessionMoved) return undefined;
       return encodeReplyHeader(xid, id, outcome.err);
     case 'multi':
@@ -39,7 +40,7 @@ function encodeResult(xid: number, zxid: bigint, { result }: Outcome & { kind: '
     case 'delete':
       return encodeReplyHeader(xid, zxid, errorCodes.ok);
     default:
-      // For a single check outside of a multi, the real server fails and closes the connection.
+      // For a single check outside of a multi, upstream fails and closes the connection.
       return undefined;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Handles the requests of a client with a session. Replies are sent in the order of the requests: writes go to the
- * replicated log at once, and a read waits until all writes before it are answered.
+ * replicated log at once, and a read waits until all writes before it have their replies.
  */
 import { errorCodes, errorOpCode, opCodes } from '../../../protocols/zookeeper/constants.ts';
 import { JuteChecker, JuteError, JuteReader } from '../../../protocols/zookeeper/jute.ts';
@@ -83,7 +83,7 @@ function refuseIdentity(connection: Connection, xid: number): void {
   end(connection);
 }
 
-/** Submits a request to the log. @param path of a sync */
+/** Submits a request to the log, and queues it for its reply. @param path the path of a sync request */
 function pass(connection: Connection, item: Pending, command: Command, path?: string): void {
   const answer = (applied: Applied) => {
     if (connection.phase !== 'established') return;
@@ -97,9 +97,9 @@ function pass(connection: Connection, item: Pending, command: Command, path?: st
 }
 
 /**
- * The part of a write that goes into the log, which all servers apply, and again after each start: the request as it
- * came if it is well-formed, otherwise an operation that is refused in its place. That takes a zxid, as upstream, and
- * its reply can't overtake others.
+ * Returns what goes into the log for a write. All servers apply it, and again after each start, so a malformed request
+ * is replaced by an operation that fails. That operation takes a zxid, as upstream, and its reply can't overtake
+ * others.
  */
 function loggable(type: number, frame: Buffer): { type: number; body: Buffer } {
   try {
@@ -111,7 +111,7 @@ function loggable(type: number, frame: Buffer): { type: number; body: Buffer } {
   }
 }
 
-/** Answers the requests at the head of the queue that can be answered now. */
+/** Replies to the requests at the head of the queue, until it reaches a write that isn't applied yet. */
 export function answerPending(connection: Connection): void {
   const { pending } = connection;
   for (let item = pending[0]; item && connection.phase === 'established' && !connection.congested; item = pending[0]) {

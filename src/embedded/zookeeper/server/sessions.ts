@@ -1,19 +1,17 @@
 /**
- * Decides when sessions expire. Only the leader does; the others tell it which clients they heard from. Times are
- * running time.
+ * Tracks when sessions expire. Only the leader does this; the followers report which clients were active. Times are
+ * running time, which stands still while the server can't run.
  */
 export interface SessionTimes {
-  /** Restarts the time of a session that this server (by its id) has heard from. Unknown sessions are ignored. */
+  /** Restarts a session's timeout. `server` is the id of the server at which its client was active. */
   touch(id: bigint, timeoutMs: number, now: number, server?: number): void;
   end(id: bigint): void;
-  /**
-   * Restarts the time of every session, because this server has just become the leader or couldn't receive anything.
-   */
+  /** Restarts the timeout of every session, because this server has just become the leader. */
   startAll(sessions: Iterable<{ id: bigint; timeoutMs: number }>, now: number): void;
   clear(): void;
   /**
-   * Removes and returns the sessions whose time is over.
-   * @param patience how much longer to wait for a server's pending reports, in milliseconds
+   * Removes and returns the sessions that have timed out.
+   * @param gracePeriodFor returns how many milliseconds longer to wait for a server's pending reports
    */
   takeExpired(now: number, patience?: (server: number | undefined) => number): bigint[];
   readonly size: number;

@@ -11,7 +11,10 @@ import type { SessionTimes } from './sessions.ts';
 import type { ServerStats } from './stats.ts';
 import type { Watches } from './watches.ts';
 
-/** The client port with all its connections, which the functions of this folder work on. Times are running time. */
+/**
+ * The client port with all its connections, which the functions of this folder work on. Times are running time, which
+ * stands still while the server can't run.
+ */
 export interface ClientPort {
   readonly config: ZooConfig;
   readonly network: Network;
@@ -26,9 +29,9 @@ export interface ClientPort {
   readonly perAddress: Map<string, number>;
   /** Connections with output to send at the end of this callback. */
   readonly dirty: Set<Connection>;
-  /** Connections whose next requests wait until the server has answered others. */
+  /** The connections that the server doesn't read from until it has fewer outstanding requests. */
   readonly paused: Set<Connection>;
-  /** The number of unanswered requests. */
+  /** The number of requests that have no reply yet, on all connections. */
   inWork: number;
   readonly watches: Watches<Connection>;
   readonly stats: ServerStats;
@@ -43,7 +46,7 @@ export interface ClientPort {
   /** On the leader: when sessions expire. */
   readonly times: SessionTimes;
   cancelExpiry: Cancel;
-  /** When this server last reported which sessions it has heard from. */
+  /** When this server last reported its active sessions. */
   lastReport: number;
   nextContainerCheck: number;
 }
@@ -57,7 +60,10 @@ export interface Connection {
   /** Whether the client is in this process. */
   companion: boolean;
   heardAt: number;
-  /** `waiting`: it came during an election, and is served after it. `connecting`: its session is being opened. */
+  /**
+   * `waiting`: the client connected during an election, and is served after it. `connecting`: its session is being
+   * opened.
+   */
   phase: 'new' | 'waiting' | 'connecting' | 'established' | 'closed';
   /** 0 until a session is established. */
   sessionId: bigint;
@@ -65,20 +71,20 @@ export interface Connection {
   identities: readonly Identity[];
   /** The identity that the client must prove before its first request. */
   readonly required: string | undefined;
-  /** Unanswered requests, in order. */
+  /** The requests that wait for their replies, in order. */
   readonly pending: Pending[];
-  /** How many of its requests count as being handled. */
+  /** This connection's share of the port's outstanding requests. */
   inWork: number;
   readonly stats: { received: number; sent: number; lastOp: string; lastXid: number; lastZxid: number };
 
-  /** Frames that wait for the session, or until the client reads its answers. */
+  /** Frames that wait for the session, or until the client has read its replies. */
   frames: Buffer[];
   /** Output since the last flush. */
   out: Buffer[];
   outBytes: number;
   /** Whether the client leaves too much unread. */
   congested: boolean;
-  /** Whether the server currently doesn't read from it. */
+  /** Whether the server has stopped reading from this connection because it has too many outstanding requests. */
   held: boolean;
 }
 
@@ -88,9 +94,9 @@ export interface Pending {
   readonly startedAt: number;
   /** A read that waits for the writes before it; undefined for a write. */
   frame: Buffer | undefined;
-  /** The answer of a write, while something before it is unanswered. */
+  /** The reply to a write, which is kept here while an earlier request has no reply yet. */
   reply: Buffer | undefined;
-  /** Whether the connection closes after the answer. */
+  /** Whether the connection closes after the reply. */
   last: boolean;
 }
 

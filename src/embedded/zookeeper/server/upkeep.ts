@@ -3,7 +3,7 @@ import { formatSessionId } from '../../../protocols/zookeeper/constants.ts';
 import { propose, touch as touchAtLeader } from '../replica/commands.ts';
 import type { Session } from '../state/machine.ts';
 import { destroy, lastHeard } from './flow.ts';
-import { type ClientPort, now } from './state.ts';
+import { type ClientPort, type Connection, now } from './state.ts';
 
 /** How long a new connection may take for its first frame, in milliseconds. */
 const handshakeMs = 10_000;
@@ -16,7 +16,7 @@ const electionPatienceMs = 250;
 export function onPulse(port: ClientPort, lateMs: number): void {
   const { replica } = port;
   const leads = replica.raft.role === 'leader';
-  // While this server was suspended it couldn't receive anything, so all its clients count as heard from.
+  // While this server was suspended it couldn't receive anything, so all its clients count as active.
   if (lateMs > 0) report(port, Number.NEGATIVE_INFINITY);
   else if (leads) report(port, port.lastReport);
   endSilent(port);
@@ -27,8 +27,9 @@ export function onPulse(port: ClientPort, lateMs: number): void {
 }
 
 /**
- * Reports to the leader, or records as the leader, which clients were heard from since `since`. On a busy machine, a
- * client with an open connection may only be waiting for its turn; one that died has none.
+ * Reports to the leader (or records, on the leader) which sessions were active since `since`. The window is widened by
+ * the machine's recent lag: a client with an open connection may only be waiting for the CPU, whereas a dead client has
+ * no connection.
  */
 export function report(port: ClientPort, since: number): void {
   const { replica, connections, clock, config } = port;
@@ -43,7 +44,7 @@ export function report(port: ClientPort, since: number): void {
   else touchAtLeader(replica, heard);
 }
 
-/** On the leader: extends these sessions, whose clients a server has heard from. */
+/** On the leader: extends the sessions that `server` has reported as active. */
 export function noteHeard(port: ClientPort, sessions: readonly bigint[], server: number): void {
   for (const id of sessions) {
     const session = sessionOf(port, id);
@@ -57,11 +58,13 @@ function sessionOf({ replica }: ClientPort, id: bigint): Session | undefined {
 
 function endSilent({ connections, clock, replica }: ClientPort): void {
   const patience = clock.patience();
-  for (const connection of connections) {
-    const { phase, timeoutMs } = connection;
-    const limit = phase === 'established' ? timeoutMs * 1.5 : phase === 'waiting' ? electionPatienceMs : handshakeMs;
-    if (replica.hostClock.now() - lastHeard(connection) > limit + patience) destroy(connection);
-  }
+  for (const connection of connections)
+    if (replica.hostClock.now() - lastHeard(connection) > idleLimitMs(connection) + patience) destroy(connection);
+}
+
+function idleLimitMs({ phase, timeoutMs }: Connection): number {
+  if (phase === 'established') return timeoutMs * 1.5;
+  return phase === 'waiting' ? electionPatienceMs : handshakeMs;
 }
 
 function expireSessions(port: ClientPort): void {
@@ -77,7 +80,10 @@ function expireSessions(port: ClientPort): void {
   }
 }
 
-/** Clients ping in time with the pulse, so sessions tend to expire just after one; the next would be half a tick late. */
+/**
+ * Sets a timer for a session that expires before the next pulse. Clients ping in step with the pulse, so sessions tend
+ * to expire just after one, and the next pulse would be half a tick late.
+ */
 function awaitNextExpiry(port: ClientPort): void {
   const { times, config, clock } = port;
   const next = Math.min(...times.deadlines.values()) - now(port);

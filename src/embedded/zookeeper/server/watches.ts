@@ -12,7 +12,9 @@ export type WatchKind = 'data' | 'child' | 'persistent' | 'recursive';
 
 const kinds: readonly WatchKind[] = ['data', 'child', 'persistent', 'recursive'];
 
-/** Persistent watches are both data and child watches; only `any` removes them. */
+/**
+ * The kinds of watches that one of `watcherTypes` covers. A persistent watch counts as both a data and a child watch.
+ */
 function kindsOf(type: number): readonly WatchKind[] {
   if (type === watcherTypes.children) return ['child', 'persistent'];
   if (type === watcherTypes.data) return ['data', 'persistent', 'recursive'];

@@ -1,4 +1,4 @@
-/** The four-letter admin commands and their output. Source: what ZooKeeper 3.8.0 answered. */
+/** The four-letter admin commands and their output. Source: recorded responses of ZooKeeper 3.8.0. */
 import { readdirSync } from 'node:fs';
 import { hostname, totalmem } from 'node:os';
 import { componentTable } from '../../../protocols/components.ts';
@@ -80,16 +80,19 @@ const whenServing: Record<string, Word> = {
   },
 };
 
-/** Sets the real server's trace mask, in eight more bytes; here it is only stored. */
+/** This command sets upstream's trace mask, which follows in eight more bytes. Here the mask is only stored. */
 const setTraceMask = 'stmk';
 
-/** The length of the command that begins with these four letters; undefined: they are the length of a frame. */
+/** The length in bytes of the command that begins with these four letters, or undefined if they are no command. */
 export function lengthOfWord(text: string): number | undefined {
   if (text === setTraceMask) return 12;
   return Object.hasOwn(always, text) || Object.hasOwn(whenServing, text) ? 4 : undefined;
 }
 
-/** @param command all of its bytes */
+/**
+ * Runs a four-letter command, and returns its output. @param command all bytes of the command
+ * @param command all of its bytes
+ */
 export function answerWord(command: Buffer, context: WordContext): string {
   const word = command.toString('latin1', 0, 4);
   const allowed = context.config.fourLetterWords;
@@ -120,14 +123,14 @@ function server(context: WordContext, clients = ''): string {
   );
 }
 
-/** The real server has no such lines; here they only appear if something is wrong. */
+/** Upstream has no such lines. Here they only appear if something is wrong with the data. */
 function troubles({ replica }: WordContext): string {
   return troublesOf(replica)
     .map((trouble) => `${troubleLine}${trouble.replaceAll('\n', ' ')}\n`)
     .join('');
 }
 
-/** The real server counts the root twice. */
+/** Upstream counts the root twice. */
 export function nodeCount(replica: Replica): number {
   return replica.machine.state.tree.nodes.size + 1;
 }

@@ -40,26 +40,33 @@ export function storedAcl(acl: readonly Acl[], identities: readonly Identity[]):
   const stored: Acl[] = [];
   const seen = new Set<string>();
   for (const entry of acl) {
-    const { perms: bits, scheme, id } = entry;
-    const key = `${bits} ${scheme} ${id}`;
+    const key = `${entry.perms} ${entry.scheme} ${entry.id}`;
     if (seen.has(key)) continue;
     seen.add(key);
-    if (scheme === 'world' && id === 'anyone') stored.push({ perms: bits, scheme, id });
-    else if (scheme === 'auth') {
-      const proved = identities.filter((identity) => identity.scheme === 'digest');
-      if (proved.length === 0) throw new Refusal(errorCodes.invalidACL);
-      for (const identity of proved) stored.push({ perms: bits, scheme: identity.scheme, id: identity.id });
-    } else if ((scheme === 'digest' && isDigest(id)) || (scheme === 'ip' && parseIpRange(id)))
-      stored.push({ perms: bits, scheme, id });
-    else throw new Refusal(errorCodes.invalidACL);
+    stored.push(...resolveAclEntry(entry, identities));
   }
   if (stored.length === 0) throw new Refusal(errorCodes.invalidACL);
   return stored;
 }
 
+/** Validates one entry. An `auth` entry becomes one entry for each digest identity of the caller. */
+function resolveAclEntry({ perms: bits, scheme, id }: Acl, identities: readonly Identity[]): Acl[] {
+  if (scheme === 'auth') {
+    const digests = identities.filter((identity) => identity.scheme === 'digest');
+    if (digests.length === 0) throw new Refusal(errorCodes.invalidACL);
+    return digests.map((identity) => ({ perms: bits, scheme: identity.scheme, id: identity.id }));
+  }
+  const isValid =
+    (scheme === 'world' && id === 'anyone') ||
+    (scheme === 'digest' && isDigest(id)) ||
+    (scheme === 'ip' && parseIpRange(id) !== undefined);
+  if (!isValid) throw new Refusal(errorCodes.invalidACL);
+  return [{ perms: bits, scheme, id }];
+}
+
 /**
- * Whether there is exactly one colon, not counting trailing ones, as Java splits text. In one pass: an id may be a
- * megabyte of colons, and every server checks it again after each start.
+ * Whether the id has exactly one colon, not counting trailing ones, as Java splits text. The check takes linear time,
+ * because an id may be a megabyte of colons, and every server checks it again after each start.
  */
 function isDigest(id: string): boolean {
   let end = id.length;

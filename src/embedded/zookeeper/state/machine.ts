@@ -21,7 +21,7 @@ export interface Session {
   /** Negotiated, milliseconds. */
   timeoutMs: number;
   readonly password: Buffer;
-  /** The server to which its client last connected: writes through others are refused. */
+  /** The server to which the session's client last connected. Writes through other servers are rejected. */
   owner: number;
   /** How often its client has connected. */
   attachments: number;
@@ -57,7 +57,9 @@ export interface Applied {
   opened?: Session;
   attached?: Session;
   ended?: bigint;
-  /** Why the entry couldn't be applied: it changed nothing, on any server. A bug, or an entry of another version. */
+  /**
+   * Why the entry couldn't be applied: a bug, or an entry of another version. It then changed nothing, on any server.
+   */
   fault?: string;
 }
 
@@ -96,7 +98,7 @@ export class Machine {
   state: State;
   private readonly options: MachineOptions;
   private aclCache = new Map<string, readonly Acl[]>();
-  /** For the entry that is being applied. */
+  /** The changes of the entry that is being applied, kept so that they can be undone. */
   private context: WriteContext | undefined;
 
   constructor(options: MachineOptions, state: State = createState()) {
@@ -138,7 +140,7 @@ export class Machine {
     }
   }
 
-  /** Replaces everything. */
+  /** Replaces the whole state, as when a snapshot is loaded. */
   restore(state: State): void {
     this.state = withMembership(state, this.options.membership);
     this.aclCache = new Map();
@@ -308,7 +310,7 @@ function applyMulti(context: WriteContext, ops: readonly MultiOp[]): Effect {
       return { outcome: { kind: 'multi', results: errors } };
     }
   }
-  // In a multi, the real server answers a create2 as a create, and the creation of containers and TTL nodes as a
+  // In a multi, upstream replies to a create2 as to a create, and to the creation of a container or TTL node as to a
   // create2.
   const answered = results.map((result): MultiResult => {
     if (result.op === 'create2') return { op: 'create', path: result.path };

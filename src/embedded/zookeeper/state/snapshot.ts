@@ -1,4 +1,4 @@
-/** Encodes and decodes the state. */
+/** Encodes the replicated state (znodes, sessions and counters) as the data of a snapshot, and decodes it. */
 import { JuteReader, JuteWriter } from '../../../protocols/zookeeper/jute.ts';
 import { Acl } from '../../../protocols/zookeeper/records.ts';
 import { NewerDataError } from '../storage/data-error.ts';
@@ -11,17 +11,18 @@ const defaultPieceBytes = 1 << 17;
 
 class SnapshotError extends Error {}
 
-/** Encodes a state piece by piece, while it may change. */
+/** Encodes a state chunk by chunk, while the state may change. */
 export interface StateEncoder extends Iterable<Buffer> {
-  /** The next piece of the state as it was when the encoder was created; undefined after the last. */
+  /** Returns the next chunk of the state as it was when the encoder was created, or undefined after the last chunk. */
   next(): Buffer | undefined;
-  /** Must always be called, even if not all pieces were read. */
+  /** Must always be called, even if not all chunks were read. */
   end(): void;
 }
 
 /**
- * Encoding a large state at once would keep clients waiting. So a node that is about to change is encoded before that,
- * and nodes that are newer than the encoder are skipped. A node may be encoded twice: the first time counts.
+ * Encoding a large state at once would keep clients waiting, so the state changes between chunks. A node that is about
+ * to change is encoded before the change, and nodes that are newer than the encoder are skipped. A node may thus be
+ * encoded twice, and the decoder uses the first copy.
  */
 export function createStateEncoder(state: State, pieceBytes = defaultPieceBytes): StateEncoder {
   const { tree } = state;

@@ -88,7 +88,7 @@ export function createTree(): Tree {
   return tree;
 }
 
-/** Must be called before changing anything of a node except the names of its children. */
+/** Notifies the observers. Must be called before any change to a node, except to the names of its children. */
 export function changing(tree: Tree, path: string, node: Znode): void {
   if (tree.observers.size > 0) for (const notify of tree.observers) notify(path, node);
 }
@@ -121,7 +121,7 @@ export function statOf(node: Znode, extended: boolean): Stat {
     ctime: node.ctime,
     mtime: node.mtime,
     version: node.version,
-    // The real server counts creations here, and includes deletions by the number of children.
+    // Upstream stores only the number of creations, and derives the deletions from the number of children.
     cversion: (node.creations * 2 - numChildren) | 0,
     aversion: node.aversion,
     ephemeralOwner: ownerKind(node.owner, extended) === 'session' ? node.owner : noOwner,

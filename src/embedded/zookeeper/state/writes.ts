@@ -37,7 +37,7 @@ export interface WriteContext {
   changes: Change[];
   /** Functions that undo what was done, to be called in reverse order. */
   undo: (() => void)[];
-  /** The permissions of the identities by the long lists seen so far; created with the first. */
+  /** Caches the permissions that each long ACL grants to `identities`. It is created at its first use. */
   rights: Map<readonly Acl[], number> | undefined;
   /** The set of the session's ephemeral nodes. */
   ephemerals: (owner: bigint) => Set<string> | undefined;
@@ -78,19 +78,42 @@ const knownFlags: ReadonlySet<number> = new Set(Object.values(createFlags));
 
 type CreateOp = Extract<WriteOp, { op: 'create' | 'create2' | 'createContainer' | 'createTTL' }>;
 
-function create(context: WriteContext, op: CreateOp): MultiResult {
-  const { tree, zxid, time } = context;
+interface CreateMode {
+  ephemeral: boolean;
+  sequential: boolean;
+  /** Only a TTL node has one. */
+  ttlMs: number | undefined;
+}
+
+/** @throws Refusal if the flags are unknown, or don't agree with the TTL */
+function parseCreateMode(op: CreateOp, extendedTypes: boolean): CreateMode {
   const { flags } = op;
   if (!knownFlags.has(flags)) throw new Refusal(errorCodes.badArguments);
-  const ttlMode = flags === createFlags.persistentTTL || flags === createFlags.persistentSequentialTTL;
+  const hasTtl = flags === createFlags.persistentTTL || flags === createFlags.persistentSequentialTTL;
   const ttl = op.op === 'createTTL' ? op.ttl : -1;
-  if (ttlMode && !context.extendedTypes) throw new Refusal(errorCodes.unimplemented);
-  if (ttlMode ? ttl <= 0 || ttl > specialOwners.maxTtlMs : ttl >= 0) throw new Refusal(errorCodes.badArguments);
-  const ephemeral = flags === createFlags.ephemeral || flags === createFlags.ephemeralSequential;
-  const sequential =
-    flags === createFlags.persistentSequential ||
-    flags === createFlags.ephemeralSequential ||
-    flags === createFlags.persistentSequentialTTL;
+  if (hasTtl && !extendedTypes) throw new Refusal(errorCodes.unimplemented);
+  const isTtlValid = hasTtl ? ttl > 0 && ttl <= specialOwners.maxTtlMs : ttl < 0;
+  if (!isTtlValid) throw new Refusal(errorCodes.badArguments);
+  return {
+    ephemeral: flags === createFlags.ephemeral || flags === createFlags.ephemeralSequential,
+    sequential:
+      flags === createFlags.persistentSequential ||
+      flags === createFlags.ephemeralSequential ||
+      flags === createFlags.persistentSequentialTTL,
+    ttlMs: hasTtl ? ttl : undefined,
+  };
+}
+
+function chooseOwner(op: CreateOp, { ephemeral, ttlMs }: CreateMode, sessionId: bigint): bigint {
+  if (op.op === 'createContainer') return specialOwners.container;
+  if (ttlMs !== undefined) return specialOwners.ttl(ttlMs);
+  return ephemeral ? sessionId : noOwner;
+}
+
+function create(context: WriteContext, op: CreateOp): MultiResult {
+  const { tree, zxid, time } = context;
+  const mode = parseCreateMode(op, context.extendedTypes);
+  const { ephemeral, sequential } = mode;
 
   const parentPath = parentForChange(op.path);
   const acl = storedAcl(op.acl, context.identities);
@@ -102,14 +125,7 @@ function create(context: WriteContext, op: CreateOp): MultiResult {
   if (ownerKind(parent.owner, context.extendedTypes) === 'session')
     throw new Refusal(errorCodes.noChildrenForEphemerals);
 
-  const owner =
-    op.op === 'createContainer'
-      ? specialOwners.container
-      : ttlMode
-        ? specialOwners.ttl(ttl)
-        : ephemeral
-          ? context.sessionId
-          : noOwner;
+  const owner = chooseOwner(op, mode, context.sessionId);
   const node = emptyNode({
     data: op.data === null ? null : op.data.toString('latin1'),
     acl: context.intern(acl),
@@ -193,7 +209,7 @@ function setData(context: WriteContext, path: string, data: Buffer | null, versi
   return { op: 'setData', stat: statOf(node, context.extendedTypes) };
 }
 
-/** Returns the same type as setData: both answer a Stat. Never a part of a multi. */
+/** Returns a setData result, since both replies are only a Stat. A setACL is never a part of a multi. */
 function setAcl(context: WriteContext, path: string, acl: Acl[], version: number): MultiResult {
   if (!isValidPath(path)) throw new Refusal(errorCodes.badArguments);
   const stored = storedAcl(acl, context.identities);
@@ -229,7 +245,7 @@ function authorize(context: WriteContext, node: Znode, permission: number): void
   if ((rightsBy(context, node.acl) & permission) === 0) throw new Refusal(errorCodes.noAuth);
 }
 
-/** Cached, since a multi may check the same long list tens of thousands of times. */
+/** The result for a long ACL is cached, since a multi may check the same one tens of thousands of times. */
 function rightsBy(context: WriteContext, acl: readonly Acl[]): number {
   if (acl.length < 16) return rightsIn(acl, context.identities);
   context.rights ??= new Map();

@@ -1,6 +1,7 @@
 /**
- * The entries that a server's log has lost because of a damaged disk. A file records them until the other servers have
- * sent them again, since this server has acknowledged them, and clients may have been told that they are committed.
+ * Tracks the entries that a server's log has lost because of a damaged disk. This server has acknowledged them, and
+ * clients may have been told that they are committed. So damage.json records the loss until the other servers have sent
+ * the entries again.
  */
 import { copyFileSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,9 +10,9 @@ import { readTextIfExistsSync, writeFileAtomicSync } from '../../../support/file
 import type { Position } from '../raft/state.ts';
 import type { LogRecord } from './frames.ts';
 
-/** The position is that of the last lost entry. */
+/** The content of damage.json. `lastIndex` and `lastTerm` are those of the last lost entry. */
 export interface Loss extends Position {
-  /** The file, and where it is damaged: a sentence without its end. */
+  /** A sentence without a full stop, which says which file is damaged and where. */
   reason: string;
   term: number;
   votedFor: number | undefined;
@@ -22,7 +23,11 @@ const somebody = 0x7fffffff;
 const fileName = 'damage.json';
 const asideSuffix = '.damaged';
 
-/** @param before the log up to the damage  @param behind what can still be read after it */
+/**
+ * Works out how far the log went, and the server's term and vote, from what can still be read.
+ * @param before the end of the log before the damage
+ * @param behind the records that can still be read after the damage
+ */
 export function lossOf(
   reason: string,
   before: Position & { term: number },

@@ -69,23 +69,35 @@ export function recover(logFolder: string, snapshotFolder: string, options: Reco
     const { lastIndex, lastTerm } = log;
     loss = lossOf(damage.reason, { lastIndex, lastTerm, term }, damage.behind, loss);
     noteLoss(logFolder, loss);
-    for (const path of files.paths.slice(damage.at + 1).reverse()) setAside(path);
-    const path = files.paths[damage.at];
-    if (path !== undefined) setAside(path, damage.bytes);
+    setDamagedSegmentsAside(files.paths, damage);
     segments = segments.slice(0, damage.at + (damage.bytes > 0 ? 1 : 0));
     if (segments.length === 0) log = createRaftLog({ index: 0, term: 0 });
   }
-  if (loss && loss.term >= term) {
-    votedFor = loss.term > term ? loss.votedFor : (votedFor ?? loss.votedFor);
-    term = loss.term;
-  }
+  if (loss) ({ term, votedFor } = restoreVote({ term, votedFor }, loss));
   // The log ends before the snapshot if the server crashed between storing the leader's snapshot and resetting the log.
   const resetNeeded = snapshot !== undefined && log.termAt(start) !== snapshot.lastTerm;
   if (resetNeeded) log = createRaftLog({ index: start, term: snapshot.lastTerm });
   return { term, votedFor, snapshot, log, resetNeeded, loss, segments, warnings };
 }
 
-/** The hint for the user, who has to decide if no other server has the rest. */
+/** Moves the segments after the damage aside, newest first, and cuts the damaged one back to its valid part. */
+function setDamagedSegmentsAside(paths: readonly string[], { at, bytes }: Damage): void {
+  for (const path of paths.slice(at + 1).reverse()) setAside(path);
+  const damaged = paths[at];
+  if (damaged !== undefined) setAside(damaged, bytes);
+}
+
+type Vote = Pick<Recovered, 'term' | 'votedFor'>;
+
+/** The lost part of the log may have held a later term or a vote. The server must not vote twice in one term. */
+function restoreVote(logged: Vote, lost: Vote): Vote {
+  if (lost.term > logged.term) return lost;
+  return lost.term === logged.term ? { term: logged.term, votedFor: logged.votedFor ?? lost.votedFor } : logged;
+}
+
+/**
+ * Builds the hint for a server without peers, whose user must decide whether to give up the entries after the damage.
+ */
 function wayOut({ at, bytes }: Damage, paths: readonly string[]): string {
   const cut = bytes > 0 ? [`truncate -s ${bytes} ${paths[at]}`] : [];
   const rest = paths.slice(bytes > 0 ? at + 1 : at);
@@ -150,7 +162,7 @@ interface Damage {
   /** The file's position in the list, and the size of its valid part. */
   at: number;
   bytes: number;
-  /** The records that can be read after it. */
+  /** The records that can still be read after the damage. */
   behind: LogRecord[];
 }
 
@@ -162,13 +174,19 @@ interface SegmentFiles {
   damage: Damage | undefined;
 }
 
-function readSegments(folder: string, warnings: string[]): SegmentFiles {
+/** The numbers of the segment files in a folder, oldest first. */
+function listSegmentNumbers(folder: string): number[] {
   const numbers: number[] = [];
   for (const name of readdirSync(folder)) {
     const match = namePattern.exec(name);
     if (match) numbers.push(Number.parseInt(match[1]!, 16));
   }
-  numbers.sort((a, b) => a - b);
+  return numbers.sort((a, b) => a - b);
+}
+
+/** Reads the segments up to the first damage, and removes what a crash has left incomplete. */
+function readSegments(folder: string, warnings: string[]): SegmentFiles {
+  const numbers = listSegmentNumbers(folder);
   const paths = numbers.map((number) => join(folder, segmentName(number)));
   const segments: Segment[] = [];
   const records: LogRecord[] = [];
@@ -182,37 +200,53 @@ function readSegments(folder: string, warnings: string[]): SegmentFiles {
     }
     const last = at === numbers.length - 1;
     const fault = faultOf(content, last, at === 0 || number === numbers[at - 1]! + 1);
+    if (fault) damage = describeDamage(path, at, content, fault);
+    const isUsable = damage ? damage.bytes > 0 : removeIncompleteWrite(path, content, warnings);
+    if (!isUsable) continue;
     const base = content.records[0];
-    if (fault) {
-      const bytes = fault.keeps ? content.validBytes : 0;
-      damage = { reason: `${path} ${fault.reason}`, at, bytes, behind: [...content.behind] };
-      if (bytes === 0) damage.behind.unshift(...content.records);
-      if (bytes === 0) continue;
-    } else if (base?.kind !== 'base') {
-      // The crash happened while the segment was being created, so it never contained anything.
-      rmSync(path);
-      continue;
-    } else if (content.tail === 'torn') {
-      warnings.push(`${path}: the last write was incomplete; truncated at byte ${content.validBytes}`);
-      truncateSync(path, content.validBytes);
-    }
     segments.push({ number, base: base?.kind === 'base' ? base.index : 0, bytes: content.validBytes });
     for (const record of content.records) records.push(record);
   }
   return { paths, segments, records, damage };
 }
 
-/** The error in a segment, other than an incomplete last write, and whether its beginning can be used. */
+interface SegmentFault {
+  /** Completes a sentence that begins with the file's path. */
+  reason: string;
+  isStartUsable: boolean;
+}
+
+function describeDamage(path: string, at: number, content: SegmentContent, fault: SegmentFault): Damage {
+  const bytes = fault.isStartUsable ? content.validBytes : 0;
+  const behind = bytes === 0 ? [...content.records, ...content.behind] : [...content.behind];
+  return { reason: `${path} ${fault.reason}`, at, bytes, behind };
+}
+
+/** Cuts off a write that a crash interrupted. @returns false if the whole file was removed */
+function removeIncompleteWrite(path: string, content: SegmentContent, warnings: string[]): boolean {
+  if (content.records[0]?.kind !== 'base') {
+    // The crash happened while the segment was being created, so the file never contained anything.
+    rmSync(path);
+    return false;
+  }
+  if (content.tail === 'torn') {
+    warnings.push(`${path}: the last write was incomplete; truncated at byte ${content.validBytes}`);
+    truncateSync(path, content.validBytes);
+  }
+  return true;
+}
+
+/** Finds damage in a segment. An incomplete last write of the last segment doesn't count as damage. */
 function faultOf(
   { records, validBytes, tail }: SegmentContent,
   last: boolean,
   follows: boolean,
-): { reason: string; keeps: boolean } | undefined {
-  if (!follows) return { reason: 'exists, but not the segment before it', keeps: false };
+): SegmentFault | undefined {
+  if (!follows) return { reason: 'exists, but not the segment before it', isStartUsable: false };
   const isSegment = records[0]?.kind === 'base';
   if (tail === 'damaged' || (tail === 'torn' && !last))
-    return { reason: `is damaged at byte ${validBytes}`, keeps: isSegment };
+    return { reason: `is damaged at byte ${validBytes}`, isStartUsable: isSegment };
   return isSegment || (last && records.length === 0)
     ? undefined
-    : { reason: "doesn't begin like a segment of the log", keeps: false };
+    : { reason: "doesn't begin like a segment of the log", isStartUsable: false };
 }

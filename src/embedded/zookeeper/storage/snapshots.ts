@@ -10,7 +10,7 @@ export interface Snapshot {
   data: Buffer;
 }
 
-/** A snapshot to be written, with its data in pieces. */
+/** A snapshot to be written, with its data in chunks. */
 export interface SnapshotPieces extends Omit<Snapshot, 'data'> {
   pieces: Iterable<Buffer>;
 }

@@ -1,6 +1,6 @@
 /**
- * The server's disk: log segments and snapshots. Everything that is waiting when a write ends becomes one frame with
- * one sync, so that all requests of that time share the cost.
+ * The server's disk: log segments and snapshots. All saves that are waiting when a write ends become one frame with one
+ * sync (group commit), so that concurrent requests share the cost.
  */
 import { mkdirSync } from 'node:fs';
 import type { Save } from '../raft/state.ts';
@@ -26,7 +26,7 @@ export interface Storage {
    * @returns bytes of its data
    */
   saveSnapshot(snapshot: SnapshotPieces): Promise<number>;
-  /** Call it when lost entries are restored. */
+  /** Call this when the lost entries are restored. */
   forgetLoss(): void;
   /** Bytes of the log on disk. */
   readonly logBytes: number;
