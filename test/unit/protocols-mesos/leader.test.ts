@@ -58,7 +58,7 @@ describe('a MasterInfo', () => {
     version: '1.12.0',
   };
 
-  it('is written as the real master wrote it', () => {
+  it('is written as the upstream master wrote it', () => {
     expect(encodeMasterInfo(toMasterInfo(identity))).toBe(
       '{"address":{"hostname":"node-1","ip":"172.31.77.11","port":5050},"capabilities":[{"type":"AGENT_UPDATE"},{"type":"AGENT_DRAINING"},{"type":"QUOTA_V2"}],"hostname":"node-1","id":"631e30a7-37e6-4974-b6d2-f1c03f9f57e8","ip":189603756,"pid":"master@172.31.77.11:5050","port":5050,"version":"1.12.0"}',
     );
@@ -72,7 +72,7 @@ describe('a MasterInfo', () => {
     expect(masterAddress(old)).toEqual({ ip: '172.31.77.11', hostname: '172.31.77.11', port: 5050 });
   });
 
-  it('is refused if it is anything else', () => {
+  it('is rejected if it is anything else', () => {
     for (const data of [null, '', '{', '[]', 'null', '3', '{"id":"x"}', Buffer.from([0x0a, 0xff])])
       expect(decodeMasterInfo(data)).toBeUndefined();
     fc.assert(

@@ -38,7 +38,7 @@ describe('the JSON form of a message', () => {
     );
   });
 
-  it('takes unknown enum names for unset where the enum has an UNKNOWN, and refuses them elsewhere', () => {
+  it('takes unknown enum names for unset where the enum has an UNKNOWN, and rejects them elsewhere', () => {
     expect(fromJson('scheduler.Call', { type: 'NEWS' })).toEqual({});
     expect(() => fromJson('Resource', { name: 'x', type: 'NEWS' })).toThrow("Failed to find enum for 'NEWS'");
   });
@@ -59,7 +59,7 @@ describe('the JSON form of a message', () => {
     });
   });
 
-  it('names every missing field with its place', () => {
+  it('names every missing field with its path', () => {
     expect(() => fromJson('scheduler.Call', { type: 'KILL', kill: { agent_id: {} } })).toThrow(
       'Missing required fields: kill.task_id, kill.agent_id.value',
     );
@@ -75,7 +75,7 @@ describe('the JSON form of a message', () => {
     expect(() => fromJson('scheduler.Call', json)).toThrow(message);
   });
 
-  it('is always either parsed or refused', () => {
+  it('is always either parsed or rejected', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (json) => {
         for (const wrapped of [
@@ -93,7 +93,7 @@ describe('the JSON form of a message', () => {
     );
   });
 
-  it('reports syntax errors like the real master', () => {
+  it('reports syntax errors like the upstream master', () => {
     expect(() => parseJsonBody('{bad')).toThrow('syntax error at line 1 near: bad');
     expect(() => parseJsonBody('')).toThrow('syntax error at line 1 near: ');
   });
@@ -170,7 +170,7 @@ describe('the protobuf form of a message', () => {
     });
   });
 
-  it('is always either parsed or refused', () => {
+  it('is always either parsed or rejected', () => {
     const call = toProtobuf('scheduler.Call', vectors[2]![2]);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(call.length), (noise, at) => {

@@ -31,7 +31,7 @@ import type { Resource } from '../../../src/protocols/mesos/types.ts';
 
 const agent = 'cpus:4;mem:2048;disk:10000;ports:[21000-24000,30000-34000];bugs(role):{a,b}';
 
-describe('reading resources', () => {
+describe('parsing resources', () => {
   it('takes the text form of an agent flag', () => {
     expect(parseResources(agent)).toEqual([
       { name: 'cpus', type: 'SCALAR', scalar: { value: 4 } },
@@ -67,13 +67,13 @@ describe('reading resources', () => {
     ]);
   });
 
-  it('reserves for the default role what names none', () => {
+  it('reserves resources without a role for the default role', () => {
     expect(reservedToState(parseResources('cpus:1;mem(*):32', 'web'))).toEqual({
       web: { cpus: 1, gpus: 0, mem: 0, disk: 0 },
     });
   });
 
-  it('merges what is named twice', () => {
+  it('merges a resource that is listed twice', () => {
     expect(parseResources('cpus:1;cpus:0.5;ports:[1-2];ports:[3-4]')).toEqual(parseResources('cpus:1.5;ports:[1-4]'));
   });
 
@@ -152,7 +152,7 @@ describe('arithmetic', () => {
     expect(unallocate(allocateTo('web', free))).toEqual(free);
   });
 
-  it('leaves an allocation that is there when it fills in the rest', () => {
+  it('allocates only the resources that have no allocation yet', () => {
     const both = [...allocateTo('a', parseResources('cpus:1')), ...parseResources('mem:1')];
     expect(allocateRest('b', both).map((r) => r.allocation_info?.role)).toEqual(['a', 'b']);
   });
@@ -164,7 +164,7 @@ describe('arithmetic', () => {
   });
 });
 
-describe('how resources are shown', () => {
+describe('formatting resources', () => {
   it('always has the four numbers, and ranges and sets as text', () => {
     expect(resourcesToState(parseResources('mem:64;ports:[31000-31001,31005-31005];bugs:{a,b}'))).toEqual({
       cpus: 0,
@@ -253,7 +253,7 @@ describe('resources, for any input', () => {
     );
   });
 
-  it('what is added and taken away again leaves what was there', () => {
+  it('subtracting what was added restores the first summand', () => {
     fc.assert(
       fc.property(scalars, scalars, (a, b) => {
         expect(sorted(subtractResources(addResources(a, b), b))).toEqual(sorted(a));

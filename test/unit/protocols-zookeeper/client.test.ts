@@ -97,7 +97,7 @@ describe('connecting', () => {
     expect(server.connections[0]?.requests.map(({ op }) => op)).toEqual(['getData', 'create', 'getData']);
   });
 
-  it('keeps asking servers that refuse until one is up', async () => {
+  it('retries servers that refuse connections until one is up', async () => {
     const [port] = await freePorts(1);
     const { zk, states } = client(`127.0.0.1:${port}`);
     setTimeout(() => void fake({}, port), 60);
@@ -105,7 +105,7 @@ describe('connecting', () => {
     expect(states).toEqual(['connected']);
   });
 
-  it('tries the next server when one accepts but never answers', async () => {
+  it('tries the next server when one accepts but never responds', async () => {
     const silent = await fake({ onConnect: () => undefined });
     const good = await fake();
     const { zk } = client(address(silent, good));
@@ -127,7 +127,7 @@ describe('connecting', () => {
     expect(zk.negotiatedTimeoutMs).toBe(4000);
   });
 
-  it('fails waiting requests when no server answers within the session timeout', async () => {
+  it('fails waiting requests when no server responds within the session timeout', async () => {
     const clock = createManualClock();
     const [port] = await freePorts(1);
     const { zk } = client(`127.0.0.1:${port}`, { clock });
@@ -354,7 +354,7 @@ describe('closing', () => {
     expect(states).toEqual(['connected', 'closed']);
   });
 
-  it('before any connection ends at once and fails what waited', async () => {
+  it('before any connection ends at once and fails the waiting requests', async () => {
     const [port] = await freePorts(1);
     const { zk } = client(`127.0.0.1:${port}`);
     const waiting = zk.getData('/a').catch((error) => error);

@@ -154,7 +154,7 @@ describe('the layout on the wire', () => {
 });
 
 describe('malformed bytes', () => {
-  it('are refused with a JuteError, whatever they are', () => {
+  it('are rejected with a JuteError, whatever they are', () => {
     fc.assert(
       fc.property(fc.constantFrom(...Object.values(opCodes)), fc.uint8Array({ maxLength: 200 }), (type, garbage) => {
         try {
@@ -167,7 +167,7 @@ describe('malformed bytes', () => {
     );
   });
 
-  it('that are cut off anywhere are refused', () => {
+  it('that are cut off anywhere are rejected', () => {
     const whole = encodeRequest(1, 'create', {
       path: '/a',
       data: Buffer.from('x'),
@@ -178,7 +178,7 @@ describe('malformed bytes', () => {
       expect(() => readRequest(opCodes.create, new JuteReader(whole.subarray(12, end)))).toThrow(JuteError);
   });
 
-  it('a length beyond the frame is refused without allocating it', () => {
+  it('a length beyond the frame is rejected without allocating it', () => {
     const reader = () => new JuteReader(Buffer.from('7fffffff', 'hex'));
     expect(() => reader().buffer()).toThrow(JuteError);
     expect(() => reader().string()).toThrow(JuteError);
@@ -209,7 +209,7 @@ describe('the frame splitter', () => {
     );
   });
 
-  it('refuses lengths that are negative or over the limit', () => {
+  it('rejects lengths that are negative or over the limit', () => {
     const push = () => createFrameSplitter(() => {}, 100);
     expect(() => push()(Buffer.from('00000065', 'hex'))).toThrow(FrameError);
     expect(() => push()(Buffer.from('ffffffff', 'hex'))).toThrow(FrameError);

@@ -127,7 +127,7 @@ test('a writer that was replaced writes nothing and reports it', async () => {
   expect(flushed).toBe(false);
 });
 
-test('large documents are compressed, and refused when that is not enough', async () => {
+test('large documents are compressed, and rejected when that is not enough', async () => {
   const { zk, writer } = open(undefined, { maxNodeSize: 500, compressFrom: 100 });
   const long = 'x'.repeat(5000);
   writer.put('roots/1', long);

@@ -28,7 +28,7 @@ describe('the registry of watches', () => {
     expect(registry.toSet(1n)).toEqual([]);
   });
 
-  it('is sent to a new connection in pieces of limited size', () => {
+  it('is sent to a new connection in requests of limited size', () => {
     const registry = createWatchRegistry();
     for (let i = 0; i < 100; i++) registry.add('data', `/node-${i}`, () => {});
     const pieces = registry.toSet(9n, 200);

@@ -7,7 +7,7 @@ import { toVariables } from '../../../src/protocols/server-settings.ts';
 const page = /^\/(?:ui\/?)?$/;
 const browser = { accept: 'text/html,application/xhtml+xml,*/*;q=0.8' };
 
-it('browsers are redirected to the console, and programs get the same answers as before', () => {
+it('browsers are redirected to the console, and programs get the same responses as before', () => {
   const answer = toConsole(toVariables({ consolePage: 'http://127.1.2.3:8090' }), page);
   const ask = (path: string, headers: Partial<typeof browser> = browser, method = 'GET') =>
     answer({ method, path, headers });

@@ -31,7 +31,7 @@ test('frames are found wherever the stream is split', () => {
   );
 });
 
-test('an invalid frame is refused', () => {
+test('an invalid frame is rejected', () => {
   expect(() => createDemultiplexer(false)(Buffer.from('plain text, no frames'))).toThrow('no frames');
 });
 

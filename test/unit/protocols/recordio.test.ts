@@ -30,11 +30,11 @@ describe('RecordIO', () => {
     expect(seen).toEqual(['hi', 'you']);
   });
 
-  it.each(['x\n', '12a\n', '-1\n', '9999999999999\n'])('refuses the length %j', (bytes) => {
+  it.each(['x\n', '12a\n', '-1\n', '9999999999999\n'])('rejects the length %j', (bytes) => {
     expect(() => createRecordDecoder(() => {})(Buffer.from(bytes))).toThrow(RecordError);
   });
 
-  it('refuses a record over the limit before reading it', () => {
+  it('rejects a record over the limit before reading it', () => {
     expect(() => createRecordDecoder(() => {}, 10)(Buffer.from('11\n'))).toThrow(RecordError);
   });
 });

@@ -16,7 +16,7 @@ afterEach(() => server.close());
 const get = async (path: string, init?: RequestInit) => fetch(`http://127.0.0.1:${port}${path}`, init);
 const command = async (name: string) => (await get(`/commands/${name}`)).json();
 
-test('the admin server answers ruok, stats and monitor as JSON', async () => {
+test('the admin server serves ruok, stats and monitor as JSON', async () => {
   const response = await get('/commands/ruok');
   expect(response.headers.get('content-type')).toBe('application/json');
   expect(await response.json()).toEqual({ command: 'ruok', error: null });

@@ -14,7 +14,7 @@ const ensemble = [
 const parse = (text: string, myid: string | undefined = '2\n') => parseZooConfig(text, () => myid);
 
 describe('zoo.cfg', () => {
-  test('with only the required settings is a standalone server with the defaults of the real one', () => {
+  test('with only the required settings is a standalone server with the upstream defaults', () => {
     expect(parse('dataDir=/d\nclientPort=2181')).toMatchObject({
       standalone: true,
       tickTime: 3000,

@@ -93,7 +93,7 @@ describe('the replicated state', () => {
     });
   });
 
-  test('refuses a wrong password', () => {
+  test('rejects a wrong password', () => {
     const state = machine();
     for (const password of [Buffer.alloc(16), Buffer.alloc(0), Buffer.alloc(15, 1)])
       expect(
@@ -102,7 +102,7 @@ describe('the replicated state', () => {
     expect(create(state, '/a').outcome).toMatchObject({ kind: 'result' });
   });
 
-  test("removes an expired session's nodes, and refuses its late requests", () => {
+  test("removes an expired session's nodes, and rejects its late requests", () => {
     const state = machine();
     create(state, '/a');
     create(state, '/a/e', 1);
@@ -181,7 +181,7 @@ describe('a range of addresses in an access list', () => {
     expect(outcome).toMatchObject(includes ? { kind: 'result' } : { kind: 'error', err: -102 });
   });
 
-  test.each(['127.0.0.1/', '127.0.0.1/x', '127.0.0.1/-1', '127.0.0.1/255.0.0.0'])('%s is refused', (range) => {
+  test.each(['127.0.0.1/', '127.0.0.1/x', '127.0.0.1/-1', '127.0.0.1/255.0.0.0'])('%s is rejected', (range) => {
     expect(createFor(machine(), range)).toEqual({ kind: 'error', err: -114 });
   });
 });

@@ -140,7 +140,7 @@ describe('the log on disk', () => {
     }
   });
 
-  test('with any changed byte, drops the last write or is refused, but never returns wrong entries', async () => {
+  test('with any changed byte, drops the last write or is rejected, but never returns wrong entries', async () => {
     const { storage, entries } = disk();
     for (let i = 0; i < 4; i++) await entries(i * 2 + 1, 2, i + 1);
     await storage.close();
@@ -165,7 +165,7 @@ describe('the log on disk', () => {
     }
   });
 
-  test('refuses records of a newer program, and leaves them as they are', async () => {
+  test('rejects records of a newer program, and leaves them as they are', async () => {
     const { storage, entries } = disk();
     await entries(1, 3);
     await storage.close();

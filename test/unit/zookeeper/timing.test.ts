@@ -3,7 +3,7 @@ import { createHostClock } from '../../../src/embedded/zookeeper/host-clock.ts';
 import { createSessionTimes } from '../../../src/embedded/zookeeper/server/sessions.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
-describe('the time by which a server judges others', () => {
+describe('the running-time clock', () => {
   const setUp = () => {
     const clock = createManualClock();
     const late: number[] = [];
@@ -81,8 +81,8 @@ describe('the time by which a server judges others', () => {
   });
 });
 
-describe('the time of sessions', () => {
-  test('is over after the agreed silence, once', () => {
+describe('the timeout of a session', () => {
+  test('expires once, after the negotiated time without activity', () => {
     const times = createSessionTimes();
     times.touch(1n, 1000, 0);
     times.touch(2n, 3000, 0);
@@ -92,7 +92,7 @@ describe('the time of sessions', () => {
     expect(times.takeExpired(1600)).toEqual([]);
   });
 
-  test('is extended while a connected server may have news', () => {
+  test('is extended while a connected server may still report its clients', () => {
     const times = createSessionTimes();
     times.touch(1n, 1000, 0, 1);
     times.touch(2n, 1000, 0, 2);
