@@ -80,6 +80,6 @@ export async function undoUp(
 }
 
 /** The command that removes what an `up` has created, and no data from before. */
-export function downCommand(name: string, existing: Existing): string {
+function downCommand(name: string, existing: Existing): string {
   return adaptCommands`devcluster down${existing === 'nothing' ? '' : ' --keep-data'} -c ${name}`;
 }
