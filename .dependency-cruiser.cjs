@@ -74,10 +74,11 @@ module.exports = {
       to: { path: '^src/embedded/[^/]+/', pathNot: '^src/embedded/$1/' },
     },
     {
+      // Cycles through `await import()` count too: they load without error, but tie the modules together all the same.
       name: 'no-cycles',
       severity: 'error',
       from: {},
-      to: { circular: true, viaOnly: { dependencyTypesNot: ['dynamic-import'] } },
+      to: { circular: true },
     },
   ],
   options: {

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
-it('reports forbidden imports, in .tsx files too', async () => {
+it('reports forbidden imports, also in .tsx files, and cycles through dynamic imports', async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'import-rules-'));
   onTestFinished(() => rm(cwd, { recursive: true, force: true }));
   const files = {
@@ -16,6 +16,8 @@ it('reports forbidden imports, in .tsx files too', async () => {
     'src/cli/b.ts': `import '../fixture/c.ts'; import '../operations/d.ts';`,
     'src/fixture/c.ts': `import '../operations/d.ts';`,
     'src/operations/d.ts': `import '../cluster/a.ts';`,
+    'src/support/f.ts': `export const load = () => import('./g.ts');`,
+    'src/support/g.ts': `import './f.ts';`,
     'src/apps/e.ts': `import '../operations/d.ts';`,
   };
   for (const [file, text] of Object.entries(files)) {
@@ -31,5 +33,6 @@ it('reports forbidden imports, in .tsx files too', async () => {
     'apps-imports-downward-only: src/apps/e.ts → src/operations/d.ts',
     'cli-does-not-know-fixture: src/cli/b.ts → src/fixture/c.ts',
     'console-knows-only-what-runs-in-browsers: src/console/page.tsx → src/cluster/a.ts',
+    expect.stringMatching(/^no-cycles: src\/support\/f\.ts/),
   ]);
 }, 60_000);
