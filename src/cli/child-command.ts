@@ -8,27 +8,30 @@ import { identify, type ProcessIdentity } from '../support/process.ts';
 import { isMissingProgram } from '../support/program-path.ts';
 import { untilAborted } from '../support/settle.ts';
 
-/** The command of `devcluster run`. */
+/** The user's command that `devcluster run` has started as a child process. */
 export interface ChildCommand {
   /** @throws DevclusterError missing if it couldn't be started */
   exitCode: Promise<number>;
   /** The exit code, or undefined if the signal aborts first. */
   wait(signal: AbortSignal): Promise<number | undefined>;
   /**
-   * Ends it, and the processes that it has started. In a terminal, those that have left its process group stay: they may
-   * be the user's browser, editor or build daemon.
+   * Ends the command and its descendants. In a terminal, descendants that have left the process group keep running,
+   * since they may be the user's browser, editor or build daemon.
    */
   endProcesses(): Promise<void>;
 }
 
-/** Runs a command in this process's group and terminal, and forwards the signal that has aborted `signal` to it. */
+/**
+ * Starts a command in this process's group and terminal. When a Unix signal aborts `signal`, the command receives the
+ * same Unix signal.
+ */
 export async function startCommand(
   [file = '', ...args]: readonly string[],
   signal: AbortSignal,
   env: Variables,
 ): Promise<ChildCommand> {
   const { execa } = await import('execa');
-  // Asked first, since a terminal that was closed is no longer recognised.
+  // This is checked now, because a terminal is no longer recognised once it has been closed.
   const scope = isatty(0) ? 'group' : 'all';
   const child = execa(file, args, {
     stdio: 'inherit',
@@ -40,7 +43,7 @@ export async function startCommand(
   });
   let processes: ProcessIdentity[] = [];
   const forward = async () => {
-    // Listed first: once it has ended, its children have another parent.
+    // The descendants are listed before the kill, because they get another parent when the command ends.
     const identity = child.pid === undefined ? undefined : identify(child.pid);
     processes = await findCommands(ownerHere().id, identity ? [identity] : []).catch(() => []);
     if (!isCtrlC(signal)) child.kill(signalName(signal));
@@ -58,7 +61,7 @@ export async function startCommand(
     wait: (until) => untilAborted(exitCode, until).catch(() => (until.aborted ? undefined : exitCode)),
     async endProcesses() {
       await endLeftCommands(ownerHere().id, processes, scope);
-      // It may have left the group itself.
+      // The command itself may have left the process group.
       child.kill('SIGKILL');
     },
   };
@@ -72,7 +75,9 @@ function notStarted(file: string, env: Variables, cause: unknown): DevclusterErr
   return new DevclusterError('missing', 'COMMAND_NOT_STARTED', message, { hint, cause });
 }
 
-/** Whether Ctrl-C in a terminal has aborted it. That reaches the command directly, like all foreground processes. */
+/**
+ * Whether Ctrl-C in a terminal caused the abort. The terminal then signals the command too, so nothing is forwarded.
+ */
 export function isCtrlC(signal: AbortSignal): boolean {
   return signalName(signal) === 'SIGINT' && process.stdin.isTTY;
 }

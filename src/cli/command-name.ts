@@ -10,11 +10,11 @@ export interface Invocation {
 }
 
 /**
- * How to call this devcluster in the current shell: by its name if the shell finds it, by `npx devcluster`, or by its
- * path.
+ * Returns what the user types to start this program in the current shell: its name if it is on the PATH, else `npx
+ * devcluster` if npx would find it, else its path.
  */
 export function commandName({ program, cwd, env }: Invocation): string {
-  // npm adds a project's programs to the PATH of what it runs, but not to the user's.
+  // npm puts node_modules/.bin on the PATH of the programs that it runs, but the user's own shell lacks it.
   const path = (env.PATH ?? '').split(delimiter).filter((folder) => !folder.endsWith(join('node_modules', '.bin')));
   if (path.includes(dirname(program))) return basename(program);
   const [project = '', ...installed] = program.split(`${sep}node_modules${sep}`);
@@ -26,11 +26,11 @@ export function commandName({ program, cwd, env }: Invocation): string {
 }
 
 /**
- * All texts call the program `devcluster`; this tag adapts the command lines that begin in its literal parts, so that
- * they can be copied. The values between those parts stay as they are.
- * @param commands names of the commands
- * @param cluster added with -c, unless the line names one itself
- * @param target added with --target to those commands, which would otherwise act on another place
+ * Creates the adapter behind `adaptCommands`. Texts are written with `devcluster COMMAND`; the adapter rewrites such
+ * lines so that the user can copy them. It never changes interpolated values.
+ * @param commands the names of all commands
+ * @param cluster is added with -c, unless the line has its own -c
+ * @param target is added with --target to the listed commands, unless the line has its own -c or --target
  */
 export function commandLinesWith(
   program: string,

@@ -1,3 +1,12 @@
+/**
+ * The table of all commands. Each row declares a command's arguments, options and help; its code is in
+ * commands/<name>.ts, and is only loaded when the command runs. The parser, the shell completion, docs/cli.md and the
+ * types of `context.options` are all derived from the rows.
+ *
+ * The rows for apps are in app-commands.ts, and those for the first steps in setup-commands.ts. `settingOptions` adds the
+ * options that override settings of devcluster.yml.
+ */
+
 import { appCommands, targetOption } from './app-commands.ts';
 import { settingOptions } from './setting-options.ts';
 import { setupCommands } from './setup-commands.ts';
@@ -14,7 +23,7 @@ import {
 
 const waitOption = { flags: '--wait', summary: 'if another command is changing the cluster, wait for it' } as const;
 
-const part = {
+const partArgument = {
   name: 'part',
   summary: 'a node (node-2), a service (node-2/marathon) or a component (marathon); default: all',
   names: 'services',
@@ -101,7 +110,7 @@ Ctrl-C. It doesn't wait with --yes, --json or --quiet.`,
     name: 'stop',
     group: 'cluster',
     summary: 'stop the cluster, a node or a service',
-    arguments: [part],
+    arguments: [partArgument],
     options: [waitOption],
     details: 'Data and apps are kept for `start`.',
     cleansUp: true,
@@ -110,7 +119,7 @@ Ctrl-C. It doesn't wait with --yes, --json or --quiet.`,
     name: 'start',
     group: 'cluster',
     summary: 'start what was stopped, and wait until it is ready',
-    arguments: [part],
+    arguments: [partArgument],
     options: [...settingOptions('start'), waitOption],
     cleansUp: true,
   },
@@ -118,7 +127,7 @@ Ctrl-C. It doesn't wait with --yes, --json or --quiet.`,
     name: 'restart',
     group: 'cluster',
     summary: 'restart the cluster, a node or a service',
-    arguments: [part],
+    arguments: [partArgument],
     options: [...settingOptions('restart'), waitOption],
     cleansUp: true,
   },
@@ -292,9 +301,10 @@ pinned in devcluster.lock beside the configuration, so that everybody gets the s
   { name: 'version', group: 'setup', summary: 'print the version' },
 ] as const satisfies readonly CommandSpec[];
 
+/** The literal type of one command's row. */
 type Row<Name> = Extract<(typeof table)[number], { name: Name }>;
 
-/** What the code of a command gets: its options and arguments have the types that its row implies. */
+/** The parameter of a command's `run`. In `Context<'logs'>`, for example, `options.tail` is a number, as its row says. */
 export type Context<Name extends (typeof table)[number]['name']> = CommandContext<
   Row<Name> extends { options: readonly (infer Option extends OptionSpec)[] } ? OptionsOf<Option> : object,
   Row<Name> extends { arguments: readonly (infer Argument extends ArgumentSpec)[] } ? ArgumentsOf<Argument> : object

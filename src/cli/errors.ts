@@ -1,3 +1,5 @@
+/** Turns anything that a command throws into an exit code, and a text or JSON document. */
+
 import { DevclusterError, exitCodes, messageOf, systemCode } from '../support/errors.ts';
 import type { Style } from './spec.ts';
 
@@ -30,7 +32,7 @@ export function reportOf(error: unknown): ErrorReport {
   };
 }
 
-/** Explains system errors that no other code has explained. */
+/** Converts common system errors that no caller has handled, such as a full disk, to errors with a hint. */
 function systemError(error: unknown): DevclusterError | undefined {
   const path = (error as { path?: unknown } | null)?.path;
   const where = typeof path === 'string' ? ` (${path})` : '';

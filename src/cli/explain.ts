@@ -10,7 +10,7 @@ import type { CommandContext } from './spec.ts';
 
 const isAboutTarget = (context: CommandContext) => 'target' in context.options && chosenTarget(context);
 
-/** Returns an error that names the cause, if the state of the cluster or of its disk shows one. */
+/** Replaces a command's error by one that names the root cause: a stopped cluster, lost nodes or a full disk. */
 export async function explain(thrown: unknown, context: CommandContext): Promise<unknown> {
   const error = await explainUnreachable(thrown, context);
   if (!mayComeFromFullDisk(error)) return error;
@@ -24,10 +24,10 @@ export async function explain(thrown: unknown, context: CommandContext): Promise
   }
 }
 
-/** Replaces the answers of single servers by their cause. Scripts depend on the code and exit code, which stay. */
+/** Adds the outage behind the servers' errors to the message. The code and exit code stay, since scripts use them. */
 function withOutage(error: DevclusterError, outage: Outage | undefined): DevclusterError {
   if (!outage) return error;
-  // Further lines say what became of the change.
+  // The first line has the servers' errors, and any further lines say what became of the change.
   const [answers = '', ...outcome] = error.message.split('\n');
   const cause = outage.leaderless ? [`${answers.split(': ')[0]}: ${outage.message}`] : [answers, outage.message];
   const message = [...cause, ...outcome].join('\n');

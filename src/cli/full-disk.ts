@@ -1,3 +1,5 @@
+/** Recognises a full disk as the root cause of a command's error, which often shows only as a timeout. */
+
 import { hostname } from 'node:os';
 import { mayBeDone } from '../clients/http.ts';
 import { describeFullDisk, type FullDisk, findFullDisk, fullDiskHint } from '../cluster/full-disk.ts';
@@ -15,7 +17,7 @@ export async function findClusterDisk(context: CommandContext, runtime: RuntimeK
   return disk && trashBytes ? { ...disk, trashBytes } : disk;
 }
 
-/** 0 if it isn't known. */
+/** Returns the size of the cluster's trash in bytes, or 0 if it can't be read. */
 export async function sizeOfTrash(context: CommandContext): Promise<number> {
   try {
     const { trashBytes } = await import('../cluster/trash.ts');
@@ -38,9 +40,9 @@ async function findDockerDisk({ env }: CommandContext): Promise<FullDisk | undef
   }
 }
 
-/** Errors of a command's own writes. */
+/** The codes of errors that occur when the command itself can't write. */
 const ownWrites = ['ENOSPC', 'DISK_FULL', 'NO_SPACE'];
-/** Errors that a full disk causes by stopping services or tasks. */
+/** The codes of errors that a full disk can cause indirectly, by stopping services or tasks. */
 const consequences = [
   'SERVICE_UNREACHABLE',
   'MARATHON_ERROR',
@@ -63,7 +65,10 @@ export function mayComeFromFullDisk(error: unknown): error is Error {
   return error instanceof Error && [...ownWrites, ...consequences].includes(systemCode(error) ?? '');
 }
 
-/** Names the disk in an error, and replaces the hint. Scripts depend on its code and exit code, which stay. */
+/**
+ * Puts the full disk in front of an error's message, and replaces the hint. The code and exit code stay, since scripts
+ * use them.
+ */
 export function withFullDisk(error: Error, disk: FullDisk): DevclusterError {
   const { kind, code, details } =
     error instanceof DevclusterError ? error : ({ kind: 'missing', code: 'DISK_FULL', details: {} } as const);

@@ -1,12 +1,12 @@
 import { settings } from '../config/settings.ts';
 import type { ClusterConfig } from '../config/types.ts';
 
-/** The answers to the questions of `init`. */
+/** The settings that `init` writes, from its options, its prompts or the defaults. */
 export type InitAnswers = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
 
 /**
- * A configuration with a comment for every setting. Defaults are commented out: as settings, they would also apply to
- * `run`, which has other defaults.
+ * Returns the text of a new devcluster.yml, with a comment for every setting. Default values are commented out, because
+ * they would otherwise also apply to `run`, which has other defaults.
  */
 export function initFile(answers: InitAnswers): string {
   const line = (key: Exclude<keyof InitAnswers, 'name'>) =>

@@ -12,7 +12,7 @@ import type { InitAnswers } from './init-file.ts';
 import { formatProposal } from './proposal-file.ts';
 import type { CommandContext } from './spec.ts';
 
-/** Writes the configuration with which these definitions run unchanged, and says what it can't solve. */
+/** `init --from`: writes a configuration with which these definitions run unchanged, and warns of what is unsolved. */
 export async function writeConfigFor(
   context: CommandContext,
   file: string,

@@ -7,10 +7,10 @@ import { type Component, components, portsOf } from '../protocols/components.ts'
 const groupOf = (component: Component) => component.replaceAll('-', '_');
 
 /**
- * An Ansible inventory of a cluster, as a document for YAML: a host for each node, with where its services listen; a
- * group for each component; and the cluster's addresses as variables of all hosts. Tasks run on this machine, since
- * nodes in Docker have no Python, and their connection would need a collection that Ansible doesn't come with.
- * @param inNodes connects to the nodes' containers instead; exactly the inventory of 57d14b0 and b77af15
+ * Builds a cluster's Ansible inventory: a host for each node, a group for each component, and the cluster's addresses
+ * as variables. By default, Ansible runs its tasks on the host machine, since nodes in Docker have no Python, and
+ * connecting to them needs an extra Ansible collection.
+ * @param inNodes connects to the nodes' containers instead, exactly as the inventory of the first two releases did
  */
 export function inventory(plan: ClusterPlan, { inNodes = false } = {}): object {
   const connection = inNodes ? nodeConnection : localConnection;

@@ -16,7 +16,7 @@ import { openApps } from './deploying/destination.ts';
 import { definitionPaths } from './deploying/plan-options.ts';
 import { writeNewFile } from './terminal/output.ts';
 
-/** `generate kubernetes [FILE|FOLDER…]`: apps as manifests, with remarks about what is different there. */
+/** `generate kubernetes [FILE|FOLDER…]`: converts apps to manifests, and warns of what behaves differently there. */
 export async function generateKubernetes(context: Context<'generate'>): Promise<void> {
   const apps = context.options.app ?? [];
   const fromFiles = apps.length === 0 || context.arguments.file.length > 0;
@@ -54,7 +54,7 @@ async function readFiles(context: Context<'generate'>): Promise<RenderedDefiniti
   return definitions;
 }
 
-/** Apps and pods as they are in the cluster or the target. */
+/** Fetches the definitions of running apps and pods from the cluster or the target. */
 async function runningApps(context: Context<'generate'>, ids: readonly string[]) {
   if (ids.length === 0) return [];
   const { marathon, name } = await openApps(context);

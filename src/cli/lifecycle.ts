@@ -27,7 +27,7 @@ async function waitForAppsOf(context: Context<'start'>, result: LifecycleResult)
   return waitForApps(context, result, context.options.timeout);
 }
 
-/** The status is only queried if it is printed. */
+/** Prints the text, or with --json the cluster's status, which is only fetched in that case. */
 export async function printResult(context: CommandContext, result: LifecycleResult, text: string): Promise<void> {
   const { record, runtime } = result;
   context.output.result(

@@ -1,6 +1,6 @@
 import type { CommandModule } from './spec.ts';
 
-/** The bundler includes every file that matches, and evaluates only the one that is asked for. */
+/** Loads a command's code. The bundle contains every file in commands/, but only this one is evaluated. */
 export function loadCommand(name: string): Promise<CommandModule> {
   return import(`./commands/${name}.ts`);
 }

@@ -5,9 +5,9 @@ import { globalOptions, ParseError } from './parse.ts';
 import type { CommandSpec } from './spec.ts';
 
 /**
- * Explains an error that comes from a missing `--`: in `exec /web bash -c ls`, `-c` names a cluster. Such lines can't be
- * refused beforehand, since `exec /web ls -c shop` is valid.
- * @returns the error with the corrected line as its hint; undefined if it has another cause
+ * Explains an error that a missing `--` has caused. In `exec /web bash -c ls`, devcluster reads `-c ls` as the name of
+ * a cluster. The parser can't reject such lines, because `exec /web ls -c shop` is valid.
+ * @returns the error with the corrected line as its hint, or undefined if it has another cause
  */
 export function withMissingSeparator(
   error: unknown,
@@ -38,7 +38,7 @@ function isInvalidClusterOption({ code, details }: DevclusterError): boolean {
   return details.length === 1 && details[0].source === '--cluster';
 }
 
-/** The index of the first word of the user's own command, unless `--` comes before it. */
+/** Finds where the user's own command begins, as `bash` in `exec /web bash`. Returns undefined if `--` comes first. */
 function startOfCommand(argv: readonly string[], commands: readonly CommandSpec[]): number | undefined {
   let spec: CommandSpec | undefined;
   let position = 0;

@@ -3,9 +3,10 @@ import type { MesosClient } from '../clients/mesos.ts';
 import { clientsOf } from '../cluster/clients.ts';
 import { type ClusterContext, createClusterContext, openCluster as open } from '../cluster/context.ts';
 import type { PlannedRecord } from '../cluster/record.ts';
-import { type ConfigSources, loadClusterName, nameHiddenByVariable } from '../config/load.ts';
+import { loadClusterName, nameHiddenByVariable } from '../config/load.ts';
 import type { ClusterPlan, Site } from '../plan/types.ts';
 import type { Runtime } from '../runtime/types.ts';
+import { configSources } from './configuration.ts';
 import type { CommandContext } from './spec.ts';
 
 /** The cluster that a command applies to, with clients for its services. */
@@ -25,17 +26,13 @@ export function clusterContext(context: CommandContext): ClusterContext {
 
 /** The name from -c, DEVCLUSTER_NAME, the configuration file or the default, in this order. */
 export function clusterName(context: CommandContext): Promise<string> {
-  return loadClusterName(sourcesOf(context));
+  return loadClusterName(configSources(context));
 }
 
 /** Warns if the cluster isn't that of the configuration file, as after `eval "$(devcluster env)"` in another project. */
 export async function warnOfHiddenName(context: CommandContext, name: string): Promise<void> {
-  const hidden = await nameHiddenByVariable(sourcesOf(context));
+  const hidden = await nameHiddenByVariable(configSources(context));
   if (hidden) context.progress.warn(`DEVCLUSTER_NAME selects '${name}', not '${hidden}' of the configuration file`);
-}
-
-function sourcesOf({ cwd, env, globals }: CommandContext): ConfigSources {
-  return { cwd, env, file: globals.config, flags: { name: globals.cluster } };
 }
 
 /** @throws DevclusterError notFound if there is no such cluster */

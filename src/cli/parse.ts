@@ -36,7 +36,7 @@ export class ParseError extends DevclusterError {
   }
 }
 
-/** Allowed before and after the command. */
+/** The options of every command. They are allowed before and after the command's name. */
 export const globalOptions: readonly OptionSpec[] = [
   {
     flags: '-c, --cluster <name>',
@@ -179,7 +179,7 @@ function findCommandName(argv: readonly string[]): string | undefined {
   return first === 'help' ? second : first;
 }
 
-/** Names of our commands in other tools, unless they are similar to ours. */
+/** Maps the commands of other tools to ours. Similar names are left out, since `nearest` finds them. */
 const foreignWords = (): Readonly<Record<string, string>> => ({
   create: 'up',
   delete: adaptCommands('down` (the cluster) or `devcluster remove'),

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../config/types.ts';
 
 /** One value of the file, or one item of a list. */
 interface Entry {
-  /** The keys above it. */
+  /** The path of the YAML keys that contain the entry. */
   parents: readonly string[];
   lines: string[];
   /** An example is written as a comment. */
@@ -41,7 +41,7 @@ export function formatProposal({ solved, unsolved, nodes }: Proposal): string[] 
     });
 }
 
-/** Findings with the same fix share an entry. A name in a map gets only its first value. */
+/** Groups findings with the same fix into one entry. If fixes set one key to different values, the first one wins. */
 function groupByFix(findings: readonly Finding[]): Finding[][] {
   const groups = new Map<string, Finding[]>();
   for (const finding of findings) {
@@ -88,7 +88,7 @@ function listApps(apps: readonly string[]): string {
   return apps.length > 3 ? `${apps.slice(0, 2).join(', ')} and ${apps.length - 2} more` : apps.join(', ');
 }
 
-/** Text from a definition must not end the comment. */
+/** Formats a YAML comment. Control characters become spaces, so that a line break in a definition can't end it. */
 function comment(text: string): string {
   return `# ${text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')}`;
 }

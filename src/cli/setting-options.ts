@@ -1,7 +1,7 @@
 import { type FlagCommand, type Setting, type SettingPath, settingRows, type settings } from '../config/settings.ts';
 import type { OptionSpec, OptionValue } from './spec.ts';
 
-/** How the command line gives the values of each kind of setting; default: as text. */
+/** The option type for each kind of setting. Other kinds are passed as text. */
 const types = {
   nodes: 'integer',
   count: 'integer',
@@ -22,8 +22,8 @@ type OptionOf<Row, Command> = Row extends {
   : never;
 
 /**
- * The options with which a command overrides settings.
- * @param summaries for those that mean something else in this command
+ * Returns the options with which a command overrides settings of devcluster.yml, from the table of settings.
+ * @param summaries replaces the help of options that mean something else in this command
  */
 export function settingOptions<const Command extends FlagCommand>(
   command: Command,
@@ -40,7 +40,7 @@ export function settingOptions<const Command extends FlagCommand>(
   return options as never;
 }
 
-/** The values that those options were given, by the paths of their settings. */
+/** Returns the values that the user gave for `settingOptions`, keyed by the path of the setting. */
 export function settingValues(command: FlagCommand, options: object): Partial<Record<SettingPath, string>> {
   const values = settingRows.flatMap(([path, { flag }]) => {
     if (!flag?.commands.includes(command)) return [];

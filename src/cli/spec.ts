@@ -1,6 +1,8 @@
+/** The types that all commands share: how one is declared in the table, and what it runs with. */
+
 import type { OperationContext } from '../operations/context.ts';
 
-/** Kinds of names that can only be completed by running the program. */
+/** The kinds of names that shell completion fetches at run time, with `completion --names KIND`. */
 export type NameKind =
   | 'clusters'
   | 'targets'
@@ -20,7 +22,7 @@ export interface ArgumentSpec {
   /** Takes all remaining arguments; its value is a list. */
   variadic?: boolean;
   choices?: readonly string[];
-  /** The names that complete it. */
+  /** The kind of names that shell completion offers for the argument. */
   names?: NameKind;
 }
 
@@ -29,7 +31,7 @@ export interface OptionSpec {
   flags: string;
   summary: string;
   choices?: readonly string[];
-  /** The names that complete its value. */
+  /** The kind of names that shell completion offers for the option's value. */
   names?: NameKind;
   /** `integer`: a whole number ≥ 0; `number` and `seconds`: any ≥ 0; `list`: may be repeated. Default: text. */
   type?: 'integer' | 'number' | 'seconds' | 'list';
@@ -56,7 +58,7 @@ export interface CommandSpec {
   examples?: readonly string[];
   arguments?: readonly ArgumentSpec[];
   options?: readonly OptionSpec[];
-  /** Whether it undoes or finishes what it began when its signal aborts; Ctrl-C ends other commands at once. */
+  /** Whether the command gets time to undo or finish its work after Ctrl-C. Other commands exit at once. */
   cleansUp?: boolean;
 }
 
@@ -79,9 +81,12 @@ export interface GlobalOptions {
 
 export type OptionValue = string | number | boolean | string[] | undefined;
 
-/** A command's own type of it is `Context` in commands.ts; shared code names only what it reads. */
+/**
+ * What a command runs with. A command's file uses `Context` of commands.ts, which fills in the two type parameters;
+ * code that commands share declares only the options that it reads.
+ */
 export interface CommandContext<Options = object, Arguments = object> extends OperationContext {
-  /** All commands, for those that are about them. */
+  /** The table of all commands, which `completion` needs. */
   commands: readonly CommandSpec[];
   arguments: Arguments;
   options: Options;

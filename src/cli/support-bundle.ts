@@ -34,7 +34,7 @@ interface RawFile {
 const logLines = 2000;
 const askMs = 3000;
 
-/** What to request from Marathon and the masters. */
+/** The API paths whose responses go into the bundle, by service and file name. */
 const questions = {
   marathon: {
     apps: '/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure',
@@ -46,8 +46,8 @@ const questions = {
 } as const;
 
 /**
- * Everything that helps to find out what is wrong with a cluster, without secrets. If something can't be read, the
- * error takes its place, since bundles are needed when things don't work.
+ * Collects a cluster's state and logs for a bug report, with secrets removed. A file that can't be collected contains
+ * the error instead, since bundles are made when things are broken.
  */
 export async function collectBundle(context: CommandContext, name: string): Promise<BundleFile[]> {
   const [files, secrets] = await Promise.all([collectRaw(context, name), storedValues(secretStore(context, name))]);

@@ -3,7 +3,9 @@ import type { ClusterPlan } from '../plan/types.ts';
 import type { ActivityEntry } from '../protocols/marathon/activity.ts';
 import { terminalText } from '../support/terminal-text.ts';
 
-/** An entry in words for a terminal. Times are in UTC, as those of events and versions. */
+/**
+ * Formats an entry of Marathon's activity history for a terminal. Times are in UTC, like those of events and versions.
+ */
 export function activityLine(entry: ActivityEntry, plan: ClusterPlan | undefined): ActivityText & { time: string } {
   const today = new Date().toISOString().slice(0, 10);
   const time = (at: string) => (at.startsWith(today) ? at.slice(11, 19) : at.slice(0, 19).replace('T', ' '));

@@ -1,3 +1,5 @@
+/** Adds entries of the catalog, such as postgres, to a cluster or a target. */
+
 import { withEntry } from '../apps/catalog/find.ts';
 import { entryId, installedAs } from '../apps/catalog/installed.ts';
 import { type EntryPlace, placeAt, placeIn } from '../apps/catalog/place.ts';
@@ -9,7 +11,7 @@ import type { AppInfo } from '../protocols/marathon/types.ts';
 import { statePaths } from '../runtime/paths.ts';
 import { adaptCommands, verbatim } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
-import { withLock } from '../support/lock.ts';
+import { inTurn } from './app-lock.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import type { Destination } from './destination.ts';
@@ -19,7 +21,10 @@ import { noteEarlierData } from './trash/notices.ts';
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
 
-/** What an entry needs to know about the place. @param apps the apps that run there */
+/**
+ * Returns what an entry needs to know about its destination.
+ * @param apps the apps that run there
+ */
 export function entryPlace({ env }: OperationContext, destination: Destination, apps: readonly AppInfo[]): EntryPlace {
   return destination.cluster ? placeIn(destination.cluster.plan, env, apps) : placeAt(destination, env, apps);
 }
@@ -53,7 +58,7 @@ async function findEntry(
 ): Promise<PreparedEntry> {
   const apps = await destination.marathon.apps();
   const { cwd, signal, env } = context;
-  // In the cluster's folder, so that `down` removes it.
+  // Temporary files go into the cluster's folder, so that `down` removes them.
   const finding = {
     cwd,
     signal,
@@ -95,34 +100,9 @@ async function deployEntry(
 }
 
 /**
- * Runs `work` when no other command of this user adds or removes that entry there, and says for which one it waits.
- * `doing` names the command for others that wait.
+ * Adds an entry of the catalog while holding its lock.
+ * @param confirm is called before anything is changed
  */
-export async function inTurn<T>(
-  context: OperationContext,
-  destination: Destination,
-  { id, doing, timeoutSeconds }: { id: string; doing: string; timeoutSeconds: number },
-  work: () => Promise<T>,
-): Promise<T> {
-  const { locksDir } = statePaths(context.env);
-  const lock = { holder: `${doing}, pid ${process.pid}`, signal: context.signal };
-  let begun = false;
-  const begin = () => {
-    begun = true;
-    return work();
-  };
-  const within = (patienceMs: number) =>
-    withLock(locksDir, `${id} of ${destination.name}`, begin, { ...lock, patienceMs });
-  try {
-    return await within(0);
-  } catch (error) {
-    if (begun || !(error instanceof DevclusterError) || error.code !== 'LOCK_HELD') throw error;
-    context.progress.note(`${id}: waits for another command (${(error.details as { holder: string }).holder})`);
-    return within(timeoutSeconds * 1000);
-  }
-}
-
-/** Adds an entry of the catalog in its turn. @param confirm called before anything is changed */
 export async function addEntry(
   context: OperationContext,
   destination: Destination,
@@ -137,7 +117,8 @@ export async function addEntry(
   await confirm?.(found);
   const { id, isNew } = found;
   return inTurn(context, destination, { ...options, id, doing: verbatim('devcluster catalog add') }, async () => {
-    // What it was prepared for may have been removed or added meanwhile.
+    // While this command waited for the lock, another may have added or removed the entry, so it is prepared again
+    // then.
     const isThere = installedAs(await destination.marathon.apps(), id) !== undefined;
     if (!isThere && !isNew)
       context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);

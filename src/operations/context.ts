@@ -2,7 +2,7 @@ import type { Progress } from '../support/progress.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** What every operation gets from the command or the call of the library that runs it. */
+/** What every operation receives from its caller, which is a command or the library. */
 export interface OperationContext {
   env: Variables;
   /** The base of relative paths. */
@@ -10,6 +10,6 @@ export interface OperationContext {
   progress: Progress;
   /** For a command, aborted by the first SIGINT, SIGTERM or SIGHUP, with an error of kind `interrupted`. */
   signal: AbortSignal;
-  /** Sentences to print if Ctrl-C ends the command at once. */
+  /** Messages that the command prints if Ctrl-C ends it at once. An operation adds one while its work is unfinished. */
   lastWords?: Set<string>;
 }

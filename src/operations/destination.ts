@@ -21,18 +21,18 @@ import { hideUriCredentials } from '../support/uri-credentials.ts';
 import type { OperationContext } from './context.ts';
 import { type OwnDeployments, ownDeployments } from './deploy/own-deployments.ts';
 
-/** Where a command's apps are: in the user's own cluster, or in any Marathon. */
+/** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
   /** The name for messages. */
   name: string;
   url: string;
   marathon: MarathonClient;
-  /** The Mesos that it uses, for sandboxes; undefined if Marathon doesn't report its address. */
+  /** Returns the client of Marathon's Mesos, for sandboxes, or undefined if Marathon doesn't report its address. */
   mesos(): Promise<MesosClient | undefined>;
   own: OwnDeployments;
   /** Undefined for a target. */
   cluster?: OpenCluster & { plan: ClusterPlan };
-  /** Where secrets are read again before they are checked; undefined: those in the store are up to date. */
+  /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
   secretSources?: (() => Promise<SecretSources>) | undefined;
   /** Reads the configuration's patches as they are now. A target never has any. */
   readPatches?: () => Promise<LocalPatches>;
@@ -44,7 +44,7 @@ export interface Destination {
 
 export type ClusterDestination = Destination & Required<Pick<Destination, 'cluster'>>;
 
-/** The apps of an existing cluster. */
+/** Creates the destination for an existing cluster. */
 export function clusterApps(
   { env }: Pick<OperationContext, 'env'>,
   { record, runtime }: OpenCluster,
@@ -72,7 +72,7 @@ export function withTimeout<D extends Destination>(destination: D, seconds: numb
   return { ...destination, marathon, mesos: () => timeout.within(destination.mesos), timeout };
 }
 
-/** What is known about the nodes and tasks there. */
+/** Returns the sources of information about nodes and tasks that a diagnosis uses. */
 export function evidenceAt({ mesos, cluster }: Destination): Evidence {
   return evidenceOf(mesos, cluster?.plan, cluster && askLostNodes(cluster));
 }
@@ -84,7 +84,10 @@ export async function mesosAt(destination: Destination, hint: string): Promise<M
   throw new DevclusterError('missing', 'NO_MESOS', `${destination.name} doesn't say where its Mesos is`, { hint });
 }
 
-/** How to reach a target. @throws DevclusterError for certificates that can't be read */
+/**
+ * Builds the connection settings for a target.
+ * @throws DevclusterError for certificates that can't be read
+ */
 export async function targetEndpoint(context: OperationContext, target: AppTarget): Promise<Endpoint> {
   const { url, credentials, caFile, proxy } = target;
   const aboutProxy = proxy

@@ -6,12 +6,15 @@ import type { LogQuery } from '../runtime/types.ts';
 import { type Destination, mesosAt } from './destination.ts';
 
 /**
- * Whose output to read. Of an app or a group, `latest` is the running tasks or, without any, the one that ended last;
- * `running` is only for apps and pods. A task may be named by a part of its id.
+ * The tasks whose output to read. For an app or a group, `latest` selects the running tasks or, if there are none, the
+ * task that ended last. `running` only works for apps and pods. A task may be named by a part of its id.
  */
 export type TaskSelection = { task: string } | { app: string; tasks: 'running' | 'latest' | 'all' };
 
-/** What `app:ID` or `task:ID` selects; undefined for services and nodes. @param idOf makes an app's id absolute */
+/**
+ * Parses `app:ID` or `task:ID`. Returns undefined for a service or a node.
+ * @param idOf makes an app's id absolute
+ */
 export function selectionOf(
   part: string | undefined,
   idOf: (app: string) => string,
@@ -44,7 +47,7 @@ async function finderOf(
 ): Promise<() => Promise<{ id: string }[]>> {
   if ('task' in selection) {
     const id = await findTask(mesos, selection.task);
-    // Fails if no agent knows the task; otherwise, it would silently be waited for.
+    // This throws if no agent knows the task, which would otherwise be waited for in silence.
     await mesos.sandbox(id);
     return async () => [{ id }];
   }

@@ -10,10 +10,11 @@ import { type ClusterValues, configuredValues, placeholderEndpoints, valuesAt } 
 import { loadDefinitions } from './definitions/load.ts';
 import { patchObjects } from './definitions/local-patches.ts';
 import { fromObjects } from './definitions/objects.ts';
-import { type Deployed, type DeployOptions, deployDefinitions } from './deploy/deploy.ts';
+import type { Deployed, DeployOptions } from './deploy/deploy.ts';
+import { deployDefinitions } from './deploy/deploy-definitions.ts';
 import type { Destination } from './destination.ts';
 
-/** What a configuration deploys on its cluster. */
+/** What a configuration deploys on its cluster: catalog entries and app definitions. */
 export interface Project {
   catalog: readonly string[];
   definitionsFor(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
@@ -29,9 +30,9 @@ export interface ProjectOptions {
 }
 
 /**
- * Reads a configuration's apps and builds their images; the cluster needn't exist yet. They get no labels: with new ones
- * each time, an `up` without changes would start a deployment.
- * @throws DevclusterError for mistakes in the apps, and for entries that the catalog lacks
+ * Reads a configuration's apps and builds their images, which works before the cluster exists. The apps get no source
+ * labels, because new labels would make every `up` start a deployment.
+ * @throws DevclusterError for invalid apps, and for entries that the catalog lacks
  */
 export async function loadProject(
   context: OperationContext,
@@ -60,20 +61,45 @@ export async function loadProject(
   };
 }
 
-/**
- * Checks a project against its running cluster, then adds its catalog entries, then deploys its apps.
- * @param options `together` starts all entries at once, and then the apps of all files at once; otherwise each has the
- *   machine for itself. `onChecked` is called before anything is changed.
- */
+/** A project whose definitions are filled in for a running cluster, and accepted by it. */
+interface CheckedProject {
+  catalog: readonly string[];
+  definitions: RenderedDefinitions[];
+}
+
+interface ProjectDeployOptions extends DeployOptions {
+  /** Starts all entries at once, and then the apps of all files at once. By default, they start one after the other. */
+  together?: boolean;
+}
+
+/** Checks a project against its running cluster, and deploys it. */
 export async function deployProject(
   context: OperationContext,
   destination: Destination,
-  { catalog, definitionsFor }: Project,
-  { together, onChecked, ...options }: DeployOptions & { together?: boolean; onChecked?: () => Promise<void> },
+  project: Project,
+  options: ProjectDeployOptions,
 ): Promise<Deployed[]> {
+  return deployCheckedProject(context, destination, await checkProject(context, destination, project), options);
+}
+
+/** Fills in the definitions for the running cluster and validates them, without changing any app. */
+export async function checkProject(
+  context: OperationContext,
+  destination: Destination,
+  { catalog, definitionsFor }: Project,
+): Promise<CheckedProject> {
   const definitions = await definitionsFor(valuesAt(destination));
   if (definitions.length > 0) await checkDefinitions(context, destination, definitions);
-  await onChecked?.();
+  return { catalog, definitions };
+}
+
+/** Adds the catalog entries first, and then deploys the apps. */
+export async function deployCheckedProject(
+  context: OperationContext,
+  destination: Destination,
+  { catalog, definitions }: CheckedProject,
+  { together, ...options }: ProjectDeployOptions,
+): Promise<Deployed[]> {
   const slow = {
     ...options,
     timeoutSeconds: entryTimeoutSeconds,

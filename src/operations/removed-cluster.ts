@@ -10,8 +10,8 @@ export function removedError(name: string, cause?: unknown): DevclusterError {
 }
 
 /**
- * Does something that may wait for a cluster, which would take for ever once that is removed. A cluster that is stopped
- * may be started again, so it is waited for.
+ * Runs `act`, but throws if the cluster is removed meanwhile, since `act` might then wait for ever. A stopped cluster
+ * doesn't end the wait, since it may be started again.
  * @param cluster undefined for a target
  * @throws DevclusterError notFound / CLUSTER_REMOVED; errors of `act`
  */
@@ -24,7 +24,7 @@ export async function whileItExists<T>(
   const { name, id } = cluster.record;
   const records = createRecords(context.env);
   const checkThere = async (cause?: unknown) => {
-    // A record that can't be read at the moment is there.
+    // If the record can't be read at the moment, the cluster is assumed to exist.
     const now = await records.read(name).catch(() => cluster.record);
     if (now?.id === id && now.phase !== 'kept') return;
     throw removedError(name, cause);

@@ -31,8 +31,8 @@ export async function samplesFor({ record: { plan, site, config }, runtime }: Op
 }
 
 /**
- * Samples that run as local processes have the paths of Node.js and of devcluster's own files. If these are gone, the
- * samples get the present ones; whatever else was changed in them stays.
+ * Plans the repair of samples that run as local processes. Their arguments contain the paths of Node.js and of
+ * devcluster's files; paths that no longer exist are replaced by the current ones, and everything else is kept.
  * @returns undefined if there is nothing to repair
  */
 export async function repairOfSamples(
@@ -40,7 +40,7 @@ export async function repairOfSamples(
   { plan, site }: PlannedRecord,
 ): Promise<Deployment | undefined> {
   if (plan.runtime !== 'process' || !componentsIn(plan).includes('marathon')) return undefined;
-  // The cluster is ready without its samples.
+  // The cluster is ready even without its samples, so a failed request is ignored.
   const apps = await marathon.apps().catch(() => []);
   const broken = apps.flatMap(({ id, version, args }) => {
     const repaired = id.startsWith(`${samplesGroup}/`) ? repairedArgs(args ?? [], site) : undefined;

@@ -1,3 +1,5 @@
+/** Fills a cluster's store of secrets from the configuration, and checks apps' references before a deployment. */
+
 import { isUtf8 } from 'node:buffer';
 import { allApps, type Definitions } from '../apps/definitions/definition.ts';
 import type { RenderedDefinitions } from '../apps/definitions/render.ts';

@@ -1,8 +1,13 @@
+/**
+ * All that `devcluster up` does: cluster/up.ts starts the nodes, and this file adds the secrets, sample apps, catalog
+ * entries and apps. Each step loads its code only if the configuration needs it, which keeps a plain `up` fast.
+ */
+
 import { dirname } from 'node:path';
 import type { Force } from '../clients/marathon.ts';
 import { createSharedTimeout, withSharedTimeout } from '../clients/timeout.ts';
 import { chooseRuntimeAndEngine } from '../cluster/choose.ts';
-import { createClusterContext } from '../cluster/context.ts';
+import { type ClusterContext, createClusterContext } from '../cluster/context.ts';
 import { undoUp } from '../cluster/undo-up.ts';
 import { type UpOptions, type UpResult, up } from '../cluster/up.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -13,66 +18,135 @@ import { trace } from '../support/trace.ts';
 import type { OperationContext } from './context.ts';
 import { type Deployed, type DeployOptions, runDeployment } from './deploy/deploy.ts';
 import { clusterApps, type Destination } from './destination.ts';
+import type { Project } from './project.ts';
 import { repairOfSamples, samplesFor } from './samples.ts';
 
+export type BringUpOptions = UpOptions & Pick<DeployOptions, 'notesInstances'>;
+
+export type BringUpResult = UpResult & { deployed: Deployed[] };
+
+/** What the steps share once the cluster is ready. */
+interface UpRun {
+  context: OperationContext;
+  cluster: UpResult;
+  loaded: LoadedConfig;
+  notesInstances: boolean;
+}
+
 /**
- * Creates or repairs the cluster of a configuration, with its secrets, samples, catalog entries and apps. Mistakes in
- * definitions are reported before anything is started, and an interrupt removes what is new. Code is only loaded for
- * what the configuration has.
+ * Creates or repairs the cluster of a configuration, and deploys what the configuration lists. Invalid definitions are
+ * reported before anything is started. An interrupt removes what this call has created.
  * @throws DevclusterError
  */
 export async function bringUp(
   context: OperationContext,
-  { notesInstances = false, ...options }: UpOptions & Pick<DeployOptions, 'notesInstances'>,
-): Promise<UpResult & { deployed: Deployed[] }> {
-  const { config } = options.loaded;
+  { notesInstances = false, ...options }: BringUpOptions,
+): Promise<BringUpResult> {
+  const { loaded } = options;
   const clusters = createClusterContext(context);
-  const projects = config.apps.length + config.catalog.length > 0 ? await import('./project.ts') : undefined;
-  const project = await projects?.loadProject(context, config, {
-    apps: config.apps,
-    configFile: options.loaded.file,
-    containers:
-      config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process',
-  });
-  const result = await up(clusters, options);
+  const project = await loadConfiguredProject(context, clusters, loaded);
+  const cluster = await up(clusters, options);
+  const run: UpRun = { context, cluster, loaded, notesInstances };
   try {
-    for (const problem of await storeSecretsOf(context, result, options.loaded)) context.progress.warn(problem);
-    const destination = clusterApps(context, result, async () => secretSourcesOf(context, options.loaded));
-    const deployed: Deployed[] = [];
-    const onChecked = async () => void deployed.push(...(await deploySamples(context, destination, result)));
-    const how = { ...configuredTimeout(config), notesInstances, onChecked };
-    const own =
-      projects && project ? await projects.deployProject(context, destination, project, how) : await onChecked();
-    const seconds = result.seconds + (await waitForEarlierApps(context, result, options.loaded));
+    await storeSecretsOrWarn(run);
+    const deployed = await deploySamplesAndProject(run, project);
+    const waitedSeconds = await waitForExistingApps(run);
     context.signal.throwIfAborted();
-    return { ...result, seconds, deployed: [...deployed, ...(own ?? [])] };
+    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed };
   } catch (error) {
-    if (context.signal.aborted && !options.keepFailed)
-      await undoUp(createClusterContext({ ...context, signal: new AbortController().signal }), result);
+    if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(run);
     throw error;
   }
 }
 
-/** Waits for the apps that a repaired or changed cluster had before. @returns the seconds that it has waited */
-async function waitForEarlierApps(
+/** Reads the configured apps and catalog entries. Returns undefined if there are none. */
+async function loadConfiguredProject(
   context: OperationContext,
-  result: UpResult,
-  { givenTimeout }: LoadedConfig,
-): Promise<number> {
-  if (result.existing === 'nothing' || result.outcome === 'unchanged') return 0;
+  clusters: ClusterContext,
+  { config, file }: LoadedConfig,
+): Promise<Project | undefined> {
+  if (config.apps.length + config.catalog.length === 0) return undefined;
+  const { loadProject } = await import('./project.ts');
+  const containers =
+    config.apps.length > 0 && chooseRuntimeAndEngine(config, await clusters.survey(config)).runtime !== 'process';
+  return loadProject(context, config, { apps: config.apps, configFile: file, containers });
+}
+
+async function storeSecretsOrWarn({ context, cluster, loaded }: UpRun): Promise<void> {
+  for (const problem of await storeSecretsOf(context, cluster, loaded)) context.progress.warn(problem);
+}
+
+/** The samples are deployed after the project has been checked, so that an invalid project changes no app. */
+async function deploySamplesAndProject(run: UpRun, project: Project | undefined): Promise<Deployed[]> {
+  const { context, cluster, loaded, notesInstances } = run;
+  const destination = clusterApps(context, cluster, async () => secretSourcesOf(context, loaded));
+  if (!project) return ensureSamples(run, destination);
+  const { checkProject, deployCheckedProject } = await import('./project.ts');
+  const checked = await checkProject(context, destination, project);
+  const samples = await ensureSamples(run, destination);
+  const options: DeployOptions = { ...configuredTimeout(loaded.config), notesInstances };
+  return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
+}
+
+/** Repairs the samples of an existing cluster, and deploys them on a new one. */
+async function ensureSamples(run: UpRun, destination: Destination): Promise<Deployed[]> {
+  const { existing, outcome, record } = run.cluster;
+  const repaired = existing === 'nothing' ? [] : await repairSamples(run, destination);
+  const created = outcome === 'created' && record.config.samples ? await deploySamples(run, destination) : [];
+  return [...repaired, ...created];
+}
+
+async function repairSamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
+  const { record, seconds } = cluster;
+  const remainingTime = createSharedTimeout((record.config.timeouts.up - seconds) * 1000);
+  const repair = await repairOfSamples(withSharedTimeout(destination.marathon, remainingTime), record);
+  return repair ? [await runDeployment(context, destination, repair, sampleOptions(record.config))] : [];
+}
+
+async function deploySamples({ context, cluster }: UpRun, destination: Destination): Promise<Deployed[]> {
+  const { plan, config } = cluster.record;
+  const missing = forApps.filter((component) => !componentsIn(plan).includes(component));
+  if (missing.length > 0) {
+    const titles = missing.map((component) => componentTable[component].title);
+    context.progress.note(`no sample apps: the cluster has no ${titles.join(' and no ')}`);
+    return [];
+  }
+  const group = await samplesFor(cluster);
+  const change = (force: Force) => destination.marathon.putGroup(group, force);
+  const deployment = { title: 'Sample apps', apps: [group.id], change };
+  const deployed = await runDeployment(context, destination, deployment, sampleOptions(config));
+  trace('samples deployed');
+  return [deployed];
+}
+
+/** The samples are known to stay up, so the user isn't kept waiting to verify that. */
+function sampleOptions(config: ClusterConfig): DeployOptions {
+  return { ...configuredTimeout(config), stayUpMs: 0 };
+}
+
+/**
+ * Waits until the apps of a repaired or changed cluster run again.
+ * @returns the seconds that it has waited
+ */
+async function waitForExistingApps({ context, cluster, loaded }: UpRun): Promise<number> {
+  if (cluster.existing === 'nothing' || cluster.outcome === 'unchanged') return 0;
   const { waitForApps } = await import('./wait-for-apps.ts');
-  return waitForApps(context, result, givenTimeout);
+  return waitForApps(context, cluster, loaded.givenTimeout);
+}
+
+/** The clean-up gets a new signal, because the command's signal is aborted already. */
+async function undoInterruptedUp({ context, cluster }: UpRun): Promise<void> {
+  await undoUp(createClusterContext({ ...context, signal: new AbortController().signal }), cluster);
 }
 
 export function configuredTimeout({ timeouts }: ClusterConfig): DeployOptions {
   return { timeoutSeconds: timeouts.deployment, timeoutSetting: 'a larger `timeouts.deployment` in devcluster.yml' };
 }
 
-function secretSourcesOf({ cwd }: OperationContext, { config, file }: LoadedConfig) {
-  return { sources: config.secrets, folder: file === undefined ? cwd : dirname(file) };
-}
-
-/** Copies the configuration's secrets to where apps find them. @returns why some can't be read */
+/**
+ * Copies the configured secrets into the cluster's store.
+ * @returns a message for each secret that can't be read
+ */
 export async function storeSecretsOf(
   context: OperationContext,
   cluster: UpResult,
@@ -83,30 +157,6 @@ export async function storeSecretsOf(
   return (await storeSecrets(context, cluster, secretSourcesOf(context, loaded))).problems;
 }
 
-/** Repairs the samples that a cluster has from before, and deploys them on a new one. */
-async function deploySamples(
-  context: OperationContext,
-  destination: Destination,
-  result: UpResult,
-): Promise<Deployed[]> {
-  const { marathon } = destination;
-  const { record, existing, outcome } = result;
-  // The samples are known to stay up, and the user is waiting for `up`.
-  const options = { ...configuredTimeout(record.config), stayUpMs: 0 };
-  const timeout = createSharedTimeout((record.config.timeouts.up - result.seconds) * 1000);
-  const repair =
-    existing === 'nothing' ? undefined : await repairOfSamples(withSharedTimeout(marathon, timeout), record);
-  const deployed = repair ? [await runDeployment(context, destination, repair, options)] : [];
-  if (!record.config.samples || outcome !== 'created') return deployed;
-  const missing = forApps.filter((component) => !componentsIn(record.plan).includes(component));
-  if (missing.length > 0) {
-    const titles = missing.map((component) => componentTable[component].title);
-    context.progress.note(`no sample apps: the cluster has no ${titles.join(' and no ')}`);
-    return deployed;
-  }
-  const group = await samplesFor(result);
-  const samples = { title: 'Sample apps', apps: [group.id], change: (force: Force) => marathon.putGroup(group, force) };
-  deployed.push(await runDeployment(context, destination, samples, options));
-  trace('samples deployed');
-  return deployed;
+function secretSourcesOf({ cwd }: OperationContext, { config, file }: LoadedConfig) {
+  return { sources: config.secrets, folder: file === undefined ? cwd : dirname(file) };
 }

@@ -19,7 +19,7 @@ import { type ClusterDestination, clusterApps, evidenceAt } from './destination.
 interface MissingApp {
   id: string;
   trouble: Trouble | undefined;
-  /** Set if it is in a state that waiting may not change: how long it may stay in that state. */
+  /** How long to keep waiting for an app in a state that waiting may not change. It is undefined in other states. */
   stuckLimitMs: number | undefined;
 }
 
@@ -30,9 +30,11 @@ interface AppsState {
 }
 
 const pollMs = 100;
-/** As long as `deploy` waits for a task without a health check. */
+/** How long a task without a health check must stay up, as for `deploy`. */
 const stayUpMs = 1000;
-/** In this time, the offers of nodes that have just started reach Marathon. */
+/**
+ * How long to wait for an app that no node takes. The offers of newly started nodes reach Marathon within this time.
+ */
 const stuckMs = 2000;
 /** An unhealthy task may only have lacked something that has just returned, so it gets a few more checks. */
 const retriedChecks = 3;

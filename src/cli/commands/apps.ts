@@ -55,11 +55,11 @@ async function listAll({ marathon, mesos, cluster }: Destination): Promise<Row[]
   ];
 }
 
-/** The table of apps, and below it why some don't run. */
+/** Formats the table of apps, followed by a diagnosis for each app that isn't running. */
 export function appsText(apps: readonly Row[], withTasks: boolean, style: Style): string {
   if (apps.length === 0)
     return adaptCommands('No apps. Try `devcluster samples deploy` or `devcluster deploy my-app.json`.');
-  // The column is only there if it has something to say.
+  // The RESTARTS column is only shown if an app has restarted.
   const hasRestarts = apps.some(({ restarts }) => restarts);
   const withRestarts = (row: string[], text: string) => (hasRestarts ? row.toSpliced(-1, 0, text) : row);
   const rows = apps.flatMap((app) => [
@@ -79,11 +79,7 @@ export function appsText(apps: readonly Row[], withTasks: boolean, style: Style)
 
 function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, style: Style): string[] {
   const count = `${instancesRunning}/${app.instances}`;
-  const health = !checked
-    ? '–'
-    : app.tasksUnhealthy > 0
-      ? style.red(`${app.tasksUnhealthy} unhealthy`)
-      : `${app.tasksHealthy} healthy`;
+  const health = checked ? formatAppHealth(app, style) : '–';
   const where = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
     .map(({ host, ports }) => `${host}:${ports[0]}`);
@@ -95,6 +91,15 @@ function appRow({ document: app, instancesRunning, checked, balancerUrl }: Row, 
     balancerUrl ?? shortList(where),
     [app.pod ? style.dim('pod') : '', deploying].filter(Boolean).join(' '),
   ];
+}
+
+function formatAppHealth({ tasksHealthy, tasksUnhealthy }: Row['document'], style: Style): string {
+  return tasksUnhealthy > 0 ? style.red(`${tasksUnhealthy} unhealthy`) : `${tasksHealthy} healthy`;
+}
+
+function formatTaskHealth({ healthy }: ListedTask, style: Style): string {
+  if (healthy === undefined) return '';
+  return healthy ? 'healthy' : style.red('unhealthy');
 }
 
 function restartsText({ count, partial, last }: Restarts): string {
@@ -110,7 +115,7 @@ function shortList(addresses: readonly string[]): string {
 }
 
 function taskRow(task: ListedTask, style: Style): string[] {
-  const health = task.healthy === undefined ? '' : task.healthy ? 'healthy' : style.red('unhealthy');
+  const health = formatTaskHealth(task, style);
   return [
     `  ${task.id}`,
     task.state.replace('TASK_', '').toLowerCase(),

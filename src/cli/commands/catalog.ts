@@ -12,7 +12,8 @@ import { prepareEntry } from '../../apps/catalog/prepare.ts';
 import { isRestorable } from '../../apps/trash/loss.ts';
 import { askMarathon } from '../../apps/troubles/ask.ts';
 import { findTroubles, type Trouble } from '../../apps/troubles/trouble.ts';
-import { addEntry, entryPlace, entryTimeoutSeconds, inTurn } from '../../operations/catalog.ts';
+import { inTurn } from '../../operations/app-lock.ts';
+import { addEntry, entryPlace, entryTimeoutSeconds } from '../../operations/catalog.ts';
 import { runDeployment } from '../../operations/deploy/deploy.ts';
 import { type Destination, evidenceAt } from '../../operations/destination.ts';
 import { announceLosses } from '../../operations/trash/notices.ts';
@@ -29,7 +30,7 @@ import { confirm } from '../terminal/ask.ts';
 import { formatPage } from '../terminal/page-text.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** `catalog [list|show|add|remove] [ENTRY]`. */
+/** `catalog [list|show|add|remove] [ENTRY]`: manages ready-made apps, such as postgres. */
 export async function run(context: Context<'catalog'>): Promise<number> {
   const action = context.arguments.action ?? 'list';
   if (action === 'list') return list(context);
@@ -116,18 +117,18 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   return reportDeployments(context, [result], id);
 }
 
-/** An entry in the list, whether it comes with devcluster or only runs here. */
+/** A row of `catalog list`: a built-in entry, or another entry that was added. --json prints it as it is. */
 interface Listed {
   name: string;
   summary: string;
   /** Megabytes. */
   mem?: number;
-  /** Why it can't be added here. */
+  /** Why the entry can't be added here. */
   lacks?: string;
   added: InstalledEntry[];
 }
 
-/** The place, with the entries that were added there; the catalog can be read without a cluster, too. */
+/** Finds the entries that were added to the destination. Without a cluster there are none, which is no error. */
 async function look(
   context: Context<'catalog'>,
 ): Promise<{ destination?: Destination; added: InstalledEntry[]; troubles?: Trouble[] }> {
@@ -149,7 +150,7 @@ async function look(
 
 async function list(context: Context<'catalog'>): Promise<number> {
   const { destination, added, troubles = [] } = await look(context);
-  // Without addresses: free ports only matter when something is added.
+  // The addresses are left out, because free ports only matter when an entry is added.
   const where = destination
     ? { ...entryPlace(context, destination, []), addresses: [] }
     : placeAt({ name: '', url: '' }, context.env, []);

@@ -2,7 +2,9 @@ import type { Context } from '../commands.ts';
 import { completionScript } from '../completion/scripts.ts';
 import { globalOptions } from '../parse.ts';
 
-/** `completion SHELL`: prints the script; `completion --names KIND`: prints the names that it asks for, one a line. */
+/**
+ * `completion SHELL` prints the script. That script calls `completion --names KIND`, which prints one name per line.
+ */
 export async function run(context: Context<'completion'>): Promise<void> {
   const kind = context.options.names;
   if (kind) {

@@ -8,7 +8,7 @@ import { confirmChange, openApps } from '../deploying/destination.ts';
 import { planOptions } from '../deploying/plan-options.ts';
 import { createStyle } from '../terminal/style.ts';
 
-/** `deploy [FILE|FOLDER…]`. */
+/** `deploy [FILE|FOLDER…]`: compares definitions with what runs, and deploys the changes. */
 export async function run(context: Context<'deploy'>): Promise<number> {
   const destination = await openApps(context);
   if (context.options.watch === true) {

@@ -48,12 +48,12 @@ export async function run(context: Context<'dns'>): Promise<number> {
   return reply.answers.length > 0 ? exitCodes.ok : exitCodes.notFound;
 }
 
-/** The names of services begin with an underscore, and have no addresses. */
+/** Names of services begin with an underscore, and have SRV records instead of addresses. */
 export function defaultType(name: string): RecordType {
   return name.startsWith('_') ? 'SRV' : 'A';
 }
 
-/** Without an answer, the authority's SOA record only says who is sure of that. */
+/** Formats a DNS reply. If it has no answers, its SOA record is left out, since that only names the authority. */
 export function describeReply(name: string, type: RecordType, { rcode, answers, authorities }: DnsReply): string {
   if (rcode !== 'NOERROR') return `${rcode}: ${name} ${type}`;
   if (answers.length === 0) {

@@ -5,7 +5,7 @@ import type { Context } from '../commands.ts';
 import { sizeOfTrash } from '../full-disk.ts';
 import { clusterContext, openCluster } from '../open-cluster.ts';
 
-/** The configuration's settings for images; if it can't be read, other commands report that. */
+/** Loads the configuration for the checks of images. Its errors are ignored here, since other commands report them. */
 async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput, 'config'>> {
   try {
     const { config } = await loadConfig({ cwd: context.cwd, env: context.env, file: context.globals.config });
@@ -15,7 +15,7 @@ async function configured(context: Context<'doctor'>): Promise<Pick<DoctorInput,
   }
 }
 
-/** `doctor`: checks what clusters need on this machine. Never fails itself: it reports checks that can't be made. */
+/** `doctor`: checks this machine for what clusters need. A check that can't be made is reported instead of thrown. */
 export async function run(context: Context<'doctor'>): Promise<number> {
   const { records } = clusterContext(context);
   const checks = await runChecks({

@@ -6,7 +6,7 @@ import type { Context } from '../commands.ts';
 import { clusterContext, clusterName, warnOfHiddenName } from '../open-cluster.ts';
 import { isInForeground } from '../terminal/foreground.ts';
 
-/** `down` */
+/** `down`: removes the cluster, or all clusters with --all. */
 export async function run(context: Context<'down'>): Promise<void> {
   const clusters = clusterContext(context);
   const options = { keepData: context.options.keepData === true, wait: context.options.wait === true };

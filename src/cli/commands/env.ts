@@ -29,7 +29,7 @@ export async function run(context: Context<'env'>): Promise<void> {
   context.output.result(variables, lines.join('\n'));
 }
 
-/** The addresses of catalog entries. Warns of those that aren't known, and says why. */
+/** Returns the variables with the addresses of catalog entries, and warns of each one that is left out. */
 async function variablesOfEntries(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
   const { plan, marathon, mesos } = cluster;
   try {

@@ -2,7 +2,7 @@ import { describeEvent, isAbout } from '../../apps/deployments/event-text.ts';
 import type { Destination } from '../../operations/destination.ts';
 import { whileItExists } from '../../operations/removed-cluster.ts';
 import { marathonEventTypes } from '../../protocols/marathon/event-types.ts';
-import type { MarathonEventType } from '../../protocols/marathon/types.ts';
+import type { MarathonEvent, MarathonEventType } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
 import { nearest } from '../../support/nearest.ts';
@@ -15,7 +15,10 @@ import { sinceOption } from './logs.ts';
 
 const pauseMs = 500;
 
-/** `events`: prints Marathon's events from now on, one a line, and continues when its leader changes. With `--since`, prints the history instead. */
+/**
+ * `events`: prints Marathon's live events, one per line, and reconnects when its leader changes. With `--since`, it
+ * prints the recorded history instead.
+ */
 export async function run(context: Context<'events'>): Promise<void> {
   const { app, type = [] } = context.options;
   const since = sinceOption(context.options.since, Date.now());
@@ -38,7 +41,10 @@ export async function run(context: Context<'events'>): Promise<void> {
   );
 }
 
-/** The type that a name means; the command itself prints names without `_event`. @throws DevclusterError usage */
+/**
+ * Resolves the name of an event type, with or without the suffix `_event`, which the command doesn't print.
+ * @throws DevclusterError usage
+ */
 export function eventType(name: string): MarathonEventType {
   const type = marathonEventTypes.find((each) => each === name || each === `${name}_event`);
   if (type) return type;
@@ -52,27 +58,35 @@ async function printEvents(context: Context<'events'>, { marathon }: Destination
   const types = (context.options.type ?? []).flatMap((text) => text.split(',')).map(eventType);
   const app = context.options.app;
   const id = app === undefined ? undefined : appId(app);
-  const { style } = context.output;
-  for (let attached = false; !context.signal.aborted; ) {
+  let hasAttached = false;
+  while (!context.signal.aborted) {
     try {
       for await (const event of marathon.events(context.signal, types)) {
         if (event.eventType === 'event_stream_attached') {
-          if (attached) context.progress.detail('reconnected');
-          // An idle cluster has no events.
-          else if (process.stderr.isTTY) context.progress.note('Waiting for events until Ctrl-C');
-          attached = true;
-          continue;
-        }
-        if (id !== undefined && !isAbout(event, id)) continue;
-        const time = event.timestamp.slice(11, 19);
-        const type = event.eventType.replace(/_event$/, '');
-        context.output.event(event, `${style.dim(time)} ${style.cyan(type)} ${describeEvent(event)}`.trimEnd());
+          reportAttached(context, hasAttached);
+          hasAttached = true;
+        } else printEvent(context, event, id);
       }
     } catch (error) {
       // If the stream was open before, the leader is probably changing.
-      if (!attached) throw error;
+      if (!hasAttached) throw error;
       context.progress.detail(`the stream broke off: ${messageOf(error)}`);
     }
     if (!context.signal.aborted) await sleep(pauseMs, context.signal).catch(() => {});
   }
+}
+
+function reportAttached({ progress }: Context<'events'>, isReconnect: boolean): void {
+  if (isReconnect) progress.detail('reconnected');
+  // An idle cluster has no events, so the command would seem to hang without this note.
+  else if (process.stderr.isTTY) progress.note('Waiting for events until Ctrl-C');
+}
+
+/** @param app skips events that aren't about this app */
+function printEvent({ output }: Context<'events'>, event: MarathonEvent, app: string | undefined): void {
+  if (app !== undefined && !isAbout(event, app)) return;
+  const { style } = output;
+  const time = event.timestamp.slice(11, 19);
+  const type = event.eventType.replace(/_event$/, '');
+  output.event(event, `${style.dim(time)} ${style.cyan(type)} ${describeEvent(event)}`.trimEnd());
 }

@@ -32,7 +32,7 @@ export async function run(context: Context<'exec'>): Promise<number> {
   return runtime.exec(plan, node, command);
 }
 
-/** A running task of the app or pod; if there are several, the first one by host. */
+/** Returns the id of a running task of the app or pod. Of several, it picks the first by host name. */
 async function taskOf(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
   const { marathon, mesos, plan } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);

@@ -14,7 +14,7 @@ import { writeNewFile } from '../terminal/output.ts';
 interface Generated {
   document: unknown;
   text: string;
-  /** Files that belong beside it, by paths relative to it. */
+  /** Further files that the generated file needs, with paths relative to it. */
   beside?: readonly { path: string; content: Buffer; mode: number }[];
 }
 
@@ -53,7 +53,7 @@ const generators: Readonly<Record<string, (context: Context<'generate'>) => Prom
   async config(context) {
     const { config } = await readConfiguration(context);
     const document = toRaw(config, nodeDefaults.ports);
-    // Where Docker publishes each port, the default is lower, and a file that is used later must not raise it.
+    // In Docker, the default number of task ports can be lower, so the file only states it for local processes.
     const file = config.runtime === 'process' ? document : toRaw(config);
     const heading = '# devcluster.yml; schema/devcluster.schema.json of the package describes every key.';
     return { document, text: `${heading}\n${toYaml(file)}` };

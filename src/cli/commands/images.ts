@@ -24,12 +24,12 @@ import { readConfiguration } from '../configuration.ts';
 import { settingValues } from '../setting-options.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** How many versions of an app's image `images prune` keeps by default: one of them to go back to. */
+/** How many versions of an app's image `images prune` keeps by default: the current one, and one for a rollback. */
 const appImagesKept = 2;
-/** Images for nodes are quickly made again. */
+/** One image for nodes is enough, since such images are quick to rebuild. */
 const nodeImagesKept = 1;
 
-/** `images [list|pull|prune]` */
+/** `images [list|pull|prune]`: manages the Docker images of upstream programs, nodes and apps. */
 export async function run(context: Context<'images'>): Promise<void> {
   switch (context.arguments.action ?? 'list') {
     case 'pull':
@@ -41,7 +41,7 @@ export async function run(context: Context<'images'>): Promise<void> {
   }
 }
 
-/** The images that real programs would use here, according to the configuration and the options. */
+/** Selects the images of the upstream programs, according to the configuration, the options and the Docker engine. */
 async function selectImages(context: Context<'images'>, engine: Engine) {
   const { config, file } = await readConfiguration(context, settingValues('images', context.options));
   const [{ arch }, info] = await Promise.all([engine.facts(), engine.info()]);
@@ -118,7 +118,7 @@ async function pull(context: Context<'images'>): Promise<void> {
   const ensured = await engine.with((docker) =>
     ensureImages(docker, {
       images,
-      // The image for another platform has the same name.
+      // An image for another platform has the same name, so a local image with that name may be the wrong one.
       policy: update || platform !== undefined ? 'always' : 'missing',
       pinsFile,
       update,

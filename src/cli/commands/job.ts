@@ -95,16 +95,16 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
   return exitCode;
 }
 
-/** The nodes and agents that are down and could run a job, with the command that helps; '' if there are none. */
+/** Describes the nodes and agents that are down, with the command that brings them back. Returns '' if all are up. */
 async function whatIsDown({ cluster }: Destination): Promise<string> {
   const lost = cluster && (await askLostNodes(cluster)(true));
   return lost ? describeAbsent([...lost], lost.partitioned) : '';
 }
 
-/** Enough of a job's error output for a message with its stack trace. */
+/** How much of the end of a job's stderr is kept for advice. It is enough for a message with its stack trace. */
 const keptCharacters = 8000;
 
-/** The help of `job` states it. */
+/** The help of `job` states this default. */
 const defaultTimeoutSeconds = 120;
 
 /** `--env NAME=value`, or only NAME to take the value from this shell; `{{secret.X}}` is a secret of the cluster. */

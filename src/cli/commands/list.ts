@@ -4,7 +4,7 @@ import type { Context } from '../commands.ts';
 import { clusterContext } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** `list` */
+/** `list`: prints the user's clusters. */
 export async function run(context: Context<'list'>): Promise<void> {
   const clusters = await listClusters(clusterContext(context));
   const { style } = context.output;

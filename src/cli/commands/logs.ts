@@ -79,12 +79,15 @@ async function taskLogs(context: Context<'logs'>, destination: Destination, sele
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
 
 /**
- * Dates that everybody reads the same: year first, or with the month's name. JavaScript takes `300` for a year, and
- * 03/04 for the 4th of March.
+ * Matches unambiguous dates: the year comes first, or the month has a name. `Date.parse` would also take `300` for a
+ * year, and 03/04 for the 4th of March.
  */
 const clearDate = /^\d{4}[-/]\d|^(?=.*\b\d{4}\b).*\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
 
-/** `30s`, `5m`, `2h`, `1d` before `now`, or a date and time; milliseconds since 1970. @throws DevclusterError usage */
+/**
+ * Parses --since, which is an age (`30s`, `5m`, `2h`, `1d`) or a date and time, to milliseconds since 1970.
+ * @throws DevclusterError usage
+ */
 export function sinceOption(text: string | undefined, now: number): number | undefined {
   if (text === undefined) return undefined;
   const ago = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text);

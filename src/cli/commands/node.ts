@@ -13,7 +13,7 @@ const done: Record<Fault, (node: string) => string> = {
   heal: () => 'is connected again',
 };
 
-/** `node kill|pause|resume|partition|heal NODE` */
+/** `node kill|pause|resume|partition|heal NODE`: injects a fault into a node, or ends one. */
 export async function run(context: Context<'node'>): Promise<void> {
   const { action: fault, node } = context.arguments;
   const options = { wait: context.options.wait === true };

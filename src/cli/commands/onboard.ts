@@ -22,7 +22,7 @@ interface StepReport {
   result?: unknown;
 }
 
-/** Another command. */
+/** The module of another command, which `onboard` runs as one of its steps. */
 interface Step<Arguments> {
   run: (context: CommandContext<Record<never, never>, Arguments>) => Promise<number> | Promise<void>;
 }
@@ -111,7 +111,7 @@ async function end(context: Context<'onboard'>, steps: readonly StepReport[], co
   return code;
 }
 
-/** The id of an app that runs, if possible of the user's own. */
+/** Returns the id of a deployed app, preferring the user's own apps to the samples. */
 async function appOf(context: Context<'onboard'>): Promise<string | undefined> {
   const { marathon } = await openCluster(context);
   const ids = (await marathon.apps().catch(() => [])).map(({ id }) => id);
@@ -154,8 +154,8 @@ function collect({ style, json, color }: Output): { output: Output; texts: strin
 }
 
 /**
- * Asks for the secrets that the configuration or apps need, if they are neither stored nor where the configuration says.
- * @param needed those of apps
+ * Prompts for each needed secret that is neither in the store nor readable from its configured source.
+ * @param needed the secrets that apps refer to, in addition to the configured ones
  */
 async function askForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
   const cluster = await openCluster(context);

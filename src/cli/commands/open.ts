@@ -24,7 +24,7 @@ export async function run(context: Context<'open'>): Promise<void> {
   if (target) return serveTarget(context, target);
   const cluster = await openCluster(context);
   const own = pages.filter((name) => cluster.plan.endpoints[name]?.length > 0);
-  // The console, if there is one.
+  // The console is the last page in the list, so it is the default if the cluster has one.
   const page = context.arguments.page ?? own.at(-1);
   if (page === undefined)
     throw new DevclusterError('notFound', 'NO_PAGES', `The cluster '${cluster.plan.name}' has no web pages`, {
@@ -36,7 +36,7 @@ export async function run(context: Context<'open'>): Promise<void> {
   await show(context, address, balancerUrl && (await isResolvable(balancerUrl, inBrowser)) ? balancerUrl : url);
 }
 
-/** Scripts only need the address. */
+/** A browser is only opened for a user at a terminal, since scripts just need the address. */
 const isForPeople = ({ output }: Context<'open'>) => process.stdout.isTTY && !output.json;
 
 interface Address {
@@ -68,7 +68,7 @@ async function addressOf(cluster: CliCluster, page: string, inBrowser: boolean):
   });
 }
 
-/** Where the first running container with a port listens. */
+/** Returns the address of the pod's first running container that has a host port. */
 function findPodAddress({ plan }: CliCluster, pod: PodStatus): Address | undefined {
   const [url] = pod.instances.flatMap(({ agentHostname: host, containers }) =>
     containers
@@ -106,7 +106,7 @@ async function isResolvable(url: string, inBrowser: boolean): Promise<boolean> {
   return found?.address === '127.0.0.1';
 }
 
-/** The end of apps' host names, and their port, if the console answers. */
+/** Returns the domain and port at which a running console proxies apps, as in `web.shop.<cluster>.localhost:<port>`. */
 async function appsAt({ plan, record, runtime }: CliCluster): Promise<{ name: string; port: number } | undefined> {
   const { endpoints } = await describe(record, runtime);
   const node = plan.nodes.find(({ site }) => publishedAddress(site, 'console') === endpoints?.console);

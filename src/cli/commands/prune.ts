@@ -59,7 +59,7 @@ async function pruneLeftovers(context: Context<'prune'>): Promise<Outcome> {
   const found = all.filter(({ count }) => count > 0);
   const lines = [...remnants.map(describeRemnant), ...found.map(describeSandboxes)];
   if (lines.length === 0) return { removed: [], failed: [], isAnyLeft: all.some(({ skipped }) => skipped.length > 0) };
-  // Nearly every cluster has ended tasks, and scripts count on success unless there are remnants.
+  // Nearly every cluster has ended tasks, so sandboxes alone must not make a script fail for lack of consent.
   if (remnants.length === 0 && !context.globals.yes && !canAsk(context)) {
     for (const line of [...lines, adaptCommands('`devcluster prune --yes` removes them.')]) context.progress.note(line);
     return { removed: [], failed: [], isAnyLeft: true };

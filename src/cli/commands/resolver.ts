@@ -16,6 +16,9 @@ import type { Context } from '../commands.ts';
 import { type CliCluster, openCluster } from '../open-cluster.ts';
 import { confirm } from '../terminal/ask.ts';
 
+/** How long a resolver may need to apply a change of its configuration. */
+const reloadTimeoutMs = 5_000;
+
 /** `resolver [status|install|remove]`: controls whether all programs on this machine find the cluster's names. */
 export async function run(context: Context<'resolver'>): Promise<void> {
   const cluster = await openCluster(context);
@@ -28,7 +31,8 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   if (missingUdp) context.progress.warn(`${missingUdp.title}. ${missingUdp.hint}`);
   if (action === 'status') {
     await warnOfLostResolver(cluster.context, record.name);
-    return printStatus(context, cluster, domain, installed !== undefined && (await isResolverActive(installed)));
+    const isActive = installed !== undefined && (await isResolverActive(installed));
+    return printStatus(context, cluster, { installed: isActive, timeoutMs: 0 });
   }
 
   const kind = chosen ?? installed?.kind ?? findResolver();
@@ -43,26 +47,24 @@ export async function run(context: Context<'resolver'>): Promise<void> {
   const what = ['This will be run as root:', ...script.trimEnd().split('\n')];
   await confirm(context, `Let ${kind} ask '${record.name}' for names in '${domain}'?`, what);
   await installResolver(cluster.context, setup);
-  await printStatus(context, cluster, domain, true, 5_000);
+  await printStatus(context, cluster, { installed: true, timeoutMs: reloadTimeoutMs });
 }
 
-/** @param patienceMs how long a resolver may need after its configuration has changed */
+/** Looks up the leading master through this machine's resolver, retrying for `timeoutMs`, and prints the result. */
 async function printStatus(
   context: Context<'resolver'>,
   { record }: CliCluster,
-  domain: string,
-  installed: boolean,
-  patienceMs = 0,
+  { installed, timeoutMs }: { installed: boolean; timeoutMs: number },
 ): Promise<void> {
+  const { domain } = record.config.network;
   const name = `leader.${domain}`;
-  const address = await retry(() => lookup(name), { delayMs: 100, timeoutMs: patienceMs }).then(
+  const address = await retry(() => lookup(name), { delayMs: 100, timeoutMs }).then(
     (found) => found.address,
     () => undefined,
   );
-  const text = address
-    ? `This machine finds ${name} at ${address}.`
-    : installed
-      ? `This machine does not find ${name}, though its resolver was told of '${record.name}'.`
-      : adaptCommands`This machine does not find ${name}; \`devcluster resolver install\` changes that.`;
+  const notFound = installed
+    ? `This machine does not find ${name}, though its resolver was told of '${record.name}'.`
+    : adaptCommands`This machine does not find ${name}; \`devcluster resolver install\` changes that.`;
+  const text = address ? `This machine finds ${name} at ${address}.` : notFound;
   context.output.result({ installed, domain, finds: address !== undefined }, text);
 }

@@ -5,13 +5,13 @@ import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
 
-/** `restart-app APP`: an app or a pod. */
+/** `restart-app APP`: replaces all instances of an app or a pod. */
 export async function run(context: Context<'restart-app'>): Promise<number> {
   const id = appId(context.arguments.app);
   const destination = await openApps(context);
   const { marathon } = destination;
   const pod = await findPod(marathon, id);
-  // New tasks run the files that the folder has now; a change of labels restarts an app, too.
+  // New tasks run the folder's current files, so the source labels are updated. That change restarts the app by itself.
   const labels = await renewedLabels(pod ?? (await readApp(marathon, id)));
   const change: Change = (force) => {
     // Putting a pod unchanged restarts it.

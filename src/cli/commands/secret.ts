@@ -116,7 +116,7 @@ async function remove(
   context.output.result({ name, removed: true }, `The secret '${name}' is removed.`);
 }
 
-/** Running tasks keep the value that they were started with. */
+/** Appends the commands that restart the apps with these secrets, since running tasks keep the old values. */
 async function withUsers(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
   const users = await usersOf(cluster, names);
   if (users.length === 0) return text;

@@ -6,7 +6,7 @@ import { clusterContext, clusterName } from '../open-cluster.ts';
 import { withDisk } from '../status/disk.ts';
 import { formatStatus } from '../status/text.ts';
 
-/** `status`: also prints a document for a cluster that doesn't exist, with exit code 5. */
+/** `status`: prints the cluster's state. For a cluster that doesn't exist, it prints a status too, and exits with 5. */
 export async function run(context: Context<'status'>): Promise<number> {
   const name = await clusterName(context);
   const { output } = context;

@@ -81,7 +81,10 @@ async function credentials(context: Context<'target'>, name: string): Promise<Pi
   return {};
 }
 
-/** Checks whether it answers like a Marathon. This isn't required: a target may be added before it can be reached. */
+/**
+ * Returns why the target doesn't respond like a Marathon, if so. That only causes a warning, since a target may be
+ * added before it is reachable.
+ */
 async function tryOut({ url, credentials, caFile, proxy }: AppTarget): Promise<string | undefined> {
   try {
     const ca = caFile === undefined ? undefined : await readCertificates(caFile);
@@ -118,14 +121,14 @@ async function remove(context: Context<'target'>): Promise<void> {
   context.output.result({ name, removed: true }, `The target '${name}' is removed.`);
 }
 
-/** Never shows a password or a token. */
+/** Lists the targets, without their passwords and tokens. */
 async function list(context: Context<'target'>): Promise<void> {
   const { current = ownCluster, targets } = await readTargets(targetsFile(context.env));
   const document = Object.entries(targets).map(([name, { url, credentials, caFile, proxy }]) => ({
     name,
     url,
     current: name === current,
-    auth: !credentials ? 'none' : 'token' in credentials ? 'token' : `user ${credentials.user}`,
+    auth: describeAuth(credentials),
     ...(caFile === undefined ? {} : { caFile }),
     ...(proxy === undefined ? {} : { proxy: hideUriCredentials(proxy) }),
   }));
@@ -140,6 +143,11 @@ async function list(context: Context<'target'>): Promise<void> {
     ]),
   ];
   context.output.result(document, formatTable([['', 'TARGET', 'URL', 'AUTH'].map(bold), ...rows]));
+}
+
+function describeAuth(credentials: AppTarget['credentials']): string {
+  if (!credentials) return 'none';
+  return 'token' in credentials ? 'token' : `user ${credentials.user}`;
 }
 
 function nameOf(context: Context<'target'>): string {

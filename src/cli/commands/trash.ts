@@ -18,11 +18,11 @@ import { appId, deployOptions } from '../deploying/deploying.ts';
 import { openCluster } from '../open-cluster.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** `trash [list|restore|empty] [APP]`. */
+/** `trash [list|restore|empty] [APP]`: manages the persistent volumes that nodes keep after their app was removed. */
 export async function run(context: Context<'trash'>): Promise<void> {
   const { action = 'list', app } = context.arguments;
   const group = appId(app ?? '/');
-  // As from a variable that isn't set; it must not mean all apps.
+  // An empty argument usually comes from an unset shell variable, and must not select all apps.
   if (app === '')
     throw new DevclusterError('usage', 'USAGE', "'' is not an app", {
       hint: adaptCommands('`devcluster trash` lists them.'),
@@ -52,9 +52,15 @@ function warnOfNodes({ progress }: Context<'trash'>, { nodes }: ClusterTrash): v
   }
 }
 
-function documentOf({ id, app, reason, removedAt, bytes, entries, missing, isUnfinished }: Removal) {
+function stateOf({ isUnfinished, missing }: Removal): 'restoring' | 'incomplete' | 'complete' {
+  if (isUnfinished) return 'restoring';
+  return missing > 0 ? 'incomplete' : 'complete';
+}
+
+function documentOf(removal: Removal) {
+  const { id, app, reason, removedAt, bytes, entries } = removal;
   const nodes = [...new Set(entries.map(({ node }) => node))].sort();
-  const state = isUnfinished ? 'restoring' : missing > 0 ? 'incomplete' : 'complete';
+  const state = stateOf(removal);
   return { id, app, reason, removedAt: new Date(removedAt).toISOString(), bytes, nodes, state } as const;
 }
 

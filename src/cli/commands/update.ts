@@ -9,7 +9,7 @@ import type { Context } from '../commands.ts';
 import { appId, changeApps } from '../deploying/deploying.ts';
 import { openApps } from '../deploying/destination.ts';
 
-/** `update APP --set env.X=…`. */
+/** `update APP --set env.X=…`: changes single fields of a running app. */
 export async function run(context: Context<'update'>): Promise<number> {
   const id = appId(context.arguments.app);
   const settings = context.options.set ?? [];
@@ -24,7 +24,7 @@ export async function run(context: Context<'update'>): Promise<number> {
   const replacesTasks = Object.entries(changed).some(
     ([name, value]) => name !== 'instances' && !sameJson(value, app[name as keyof typeof app]),
   );
-  // New tasks run the files that the app's folder has now.
+  // New tasks run the current files of the app's folder, so the source labels are updated too.
   const labels = replacesTasks && (await renewedLabels({ ...app, ...changed }));
   const fields = { ...changed, ...(labels && { labels }) };
   const change: Change = (force) => marathon.patchApp(id, fields, force);

@@ -1,7 +1,7 @@
 import { thisBuild } from '../../support/build.ts';
 import type { Context } from '../commands.ts';
 
-/** `version`; bin/devcluster.js answers the plain form itself, without loading this file. */
+/** `version`: bin/devcluster.js handles the usual forms of this command itself, without loading this file. */
 export async function run(context: Context<'version'>): Promise<void> {
   const { version, commit } = thisBuild();
   context.output.result({ version, commit, node: process.version }, version);

@@ -10,10 +10,10 @@ import type { CommandContext, NameKind } from '../spec.ts';
 /** The user is waiting while typing, so services that take longer are ignored. */
 const patienceMs = 80;
 
-/** The names that currently exist, for completion. Never fails: if nothing answers, there are none. */
+/** Lists the existing names of a kind, for shell completion. After any error the list is empty. */
 export async function liveNames(context: CommandContext, kind: NameKind): Promise<string[]> {
   try {
-    // Shells put them on the command line without quotes.
+    // Shells insert the names without quotes, so names with special characters are left out.
     return (await find(context, kind)).filter((name) => /^[\w./:-]+$/.test(name));
   } catch {
     return [];
@@ -47,7 +47,7 @@ async function find(context: CommandContext, kind: NameKind): Promise<string[]> 
   }
 }
 
-/** From the instance that answers first. */
+/** Fetches the app ids from all Marathon instances at once, and uses the first response. */
 async function appsOf(urls: readonly string[]): Promise<string[]> {
   const asked = urls.map(async (url) => {
     const { json } = await httpJson<{ apps: { id: string }[] }>(`${url}/v2/apps`, { timeoutMs: patienceMs });

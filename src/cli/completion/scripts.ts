@@ -3,7 +3,10 @@ import type { ArgumentSpec, CommandSpec, OptionSpec } from '../spec.ts';
 
 type Shell = 'bash' | 'zsh' | 'fish';
 
-/** The script that completes commands, options and fixed values, and runs the program for names that only it knows. */
+/**
+ * Generates a shell's completion script from the table of commands. Commands, options and choices are written into the
+ * script; for names such as apps, it calls `devcluster completion --names`.
+ */
 export function completionScript(
   shell: Shell,
   commands: readonly CommandSpec[],
@@ -16,7 +19,7 @@ export function completionScript(
 
 type Completed = Pick<CommandSpec, 'name' | 'summary' | 'arguments' | 'options'>;
 
-/** The command that the parser adds itself. */
+/** The `help` command has no row in the table, because the parser adds it. */
 function helpOf(commands: readonly CommandSpec[]): Completed {
   const choices = commands.map(({ name }) => name);
   return {
@@ -37,13 +40,13 @@ function allNames({ flags }: OptionSpec): string[] {
 
 const takesValue = ({ flags }: OptionSpec): boolean => flags.includes('<');
 
-/** All options with a value, of any command; none of them is without a value in another command. */
+/** Lists the options of all commands that take a value. This relies on no such option being a plain flag elsewhere. */
 function valueOptions(commands: readonly Completed[], globals: readonly OptionSpec[]): OptionSpec[] {
   const withValue = [...globals, ...commands.flatMap(({ options = [] }) => options)].filter(takesValue);
   return [...new Map(withValue.map((option) => [allNames(option).join('|'), option])).values()];
 }
 
-/** Cases by the number of words after the command; a variadic argument covers all further ones. */
+/** Generates a `case` branch for each argument's position. A variadic argument matches all further positions. */
 function argumentCases(specs: readonly ArgumentSpec[] = []): string[] {
   return specs.flatMap(({ choices, names, variadic }, i) =>
     choices || names
@@ -53,8 +56,8 @@ function argumentCases(specs: readonly ArgumentSpec[] = []): string[] {
 }
 
 /**
- * For bash and zsh, in syntax that both understand: determines what can follow the words in `$@`. Sets `options`,
- * `fixed` (words), `kind` (of names to ask for) and `cluster`.
+ * Generates the shell functions that bash and zsh share. `_devcluster_find` works out what can follow the words in
+ * `$@`, and sets `options`, `fixed` (the choices), `kind` (of the names to fetch) and `cluster`.
  */
 function finder(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
   const values = valueOptions(commands, globals);
@@ -128,7 +131,7 @@ complete -o default -F _devcluster devcluster
 `;
 }
 
-/** A script of its own, since zsh's emulation of bash completes nothing with that of bash. */
+/** zsh needs a script of its own, since the bash script completes nothing in zsh's emulation of bash. */
 function zsh(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
   return `#compdef devcluster
 # zsh completion for devcluster: eval "$(devcluster completion zsh)"
@@ -147,7 +150,7 @@ if [[ "$funcstack[1]" == _devcluster ]]; then _devcluster "$@"; else compdef _de
 `;
 }
 
-/** Unlike fish's own conditions, this considers the arguments that are already there. */
+/** The script defines its own conditions, because those of fish ignore the arguments that were already typed. */
 function fish(commands: readonly Completed[], globals: readonly OptionSpec[]): string {
   const live = (kind: string) => fishWord(`(__devcluster_names ${kind})`);
   const optionLine = (condition: string, option: OptionSpec) => {

@@ -13,7 +13,7 @@ export function formatChanges(changes: readonly PlannedChange[], style: Style): 
     .join('\n');
 }
 
-/** The changes, and what they do to data. */
+/** Formats the changes, followed by what happens to the data of removed apps. */
 export function formatPlan({ changes, losses }: PlannedDeployment, style: Style): string {
   return [formatChanges(changes, style), ...losses.map(describeLoss)].join('\n');
 }

@@ -5,9 +5,9 @@ import { type ConfigSources, findFile, loadConfig } from '../../config/load.ts';
 import { isOpenPipe } from '../../support/text-file.ts';
 
 /**
- * Reads the patches as they are now: those of the command's configuration file or, if that has none, those of the file
- * that `up` used. If that file is gone or there was none, the cluster's record has them.
- * @throws DevclusterError usage if a file with patches has mistakes, since the apps must not run without them
+ * Reads the current patches from the command's configuration file or, if it has none, from the file that `up` used. If
+ * `up` used no file, or that file is gone, they come from the cluster's record.
+ * @throws DevclusterError usage if a file with patches is invalid, since the apps must not run without them
  */
 export async function readConfiguredPatches(sources: ConfigSources, record: ClusterRecord): Promise<LocalPatches> {
   const { config, configFile } = record;
@@ -17,7 +17,7 @@ export async function readConfiguredPatches(sources: ConfigSources, record: Clus
   return (await readPatches({ ...sources, file: configFile })) ?? { apps: [] };
 }
 
-/** A file without patches isn't parsed, so that its mistakes don't stop a deployment. */
+/** A file without patches isn't parsed, so that errors in it don't stop a deployment. */
 async function readPatches(sources: ConfigSources): Promise<LocalPatches | undefined> {
   const file = await findFile(sources).catch(() => undefined);
   if (!file || !/^[^#\n]*\bpatches["']?\s*:/m.test(file.text)) return undefined;

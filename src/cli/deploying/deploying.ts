@@ -1,3 +1,5 @@
+/** What the commands that change apps share: their options, the confirmation, and the printed outcome. */
+
 import type { DeploymentOutcome } from '../../apps/deployments/deployment.ts';
 import { loadDeploymentTimeout } from '../../config/load.ts';
 import { settings } from '../../config/settings.ts';
@@ -11,7 +13,7 @@ import { configSources } from '../configuration.ts';
 import type { CommandContext } from '../spec.ts';
 import { confirmChange } from './destination.ts';
 
-/** The timeout is that of --timeout, of the configuration file, or of the one that `up` used, in this order. */
+/** Reads a deployment's options. The timeout comes from --timeout, else the configuration file, else the last `up`. */
 export async function deployOptions(
   context: CommandContext<WaitingOptions & { rollback?: boolean }>,
   { cluster }: Destination,
@@ -22,7 +24,7 @@ export async function deployOptions(
     (await loadDeploymentTimeout(configSources(context))) ??
     cluster?.record.config.timeouts.deployment ??
     settings['timeouts.deployment'].default;
-  // A terminal shows the numbers of instances in the step.
+  // A terminal shows the instance counts in a step that is redrawn, whereas a log needs a line for each change.
   return { timeoutSeconds, wait, force, rollback, notesInstances: !process.stderr.isTTY };
 }
 
@@ -43,9 +45,9 @@ export async function changeApps(
 }
 
 /**
- * Prints the deployments as `deploy --json` does.
- * @param removed the app or group that they remove; they may also complete upgrades of others
- * @param defined the ids of the apps in the deployed files; several deployments are reported by these
+ * Prints the outcomes of deployments.
+ * @param removed the app or group that was removed; other apps whose upgrade the removal completed aren't named
+ * @param defined the ids of all deployed apps, so that unchanged ones can be listed if there are several deployments
  * @returns the exit code
  */
 export function reportDeployments(

@@ -19,14 +19,14 @@ import { readConfiguredPatches } from './configured-patches.ts';
 type TargetContext = CommandContext<{ target?: string }>;
 
 /**
- * Opens the place from --target, DEVCLUSTER_TARGET or the selected target, in this order; otherwise, and always with
- * -c, the cluster.
+ * Opens the Marathon that the command acts on: the target from --target, DEVCLUSTER_TARGET or `target use`, in this
+ * order, or else the cluster. -c overrides the latter two.
  */
 export async function openApps(
   context: CommandContext<{ target?: string; timeout?: number; watch?: boolean }>,
 ): Promise<Destination> {
   const { timeout, watch } = context.options;
-  // A command that watches goes on asking between its deployments.
+  // With --watch, requests continue between deployments, so they can't share one timeout.
   return withTimeout(await openPlace(context), watch ? undefined : timeout);
 }
 
@@ -49,7 +49,7 @@ export async function chosenTarget(context: TargetContext): Promise<(AppTarget &
   return { name, ...findTarget(list, name) };
 }
 
-/** The secrets in the current configuration file; without one, those from the configuration that `up` used. */
+/** Returns the sources of secrets from the current configuration file or, without one, from the last `up`. */
 export async function configuredSecrets(context: CommandContext, { record }: OpenCluster): Promise<SecretSources> {
   const loaded = await readConfiguration(context).catch(() => undefined);
   return loaded?.file

@@ -10,13 +10,18 @@ import type { CommandContext } from '../spec.ts';
 
 /** @param builds whether to build `{{image}}`, or only to name it */
 export async function planOptions(context: Context<'deploy'>, builds: boolean): Promise<PlanOptions> {
-  const { build, pull, image, plainSecrets, force = false } = context.options;
+  const { image, plainSecrets, force = false } = context.options;
   return {
     paths: definitionPaths(context),
-    image: { build: !builds ? 'never' : pull ? 'pull' : build ? 'always' : 'missing', repository: image },
+    image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
     plainSecretsOf: plainSecrets ? await clusterName(context) : undefined,
     force,
   };
+}
+
+function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']['build'] {
+  if (options.pull) return 'pull';
+  return options.build ? 'always' : 'missing';
 }
 
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */

@@ -59,10 +59,10 @@ export async function watchDeployment(context: Context<'deploy'>, destination: D
     const began = performance.now();
     const round = new AbortController();
     const signal = AbortSignal.any([context.signal, round.signal]);
-    const deploying = deployAgain({ ...context, signal }, destination, files, [...unseen], onPlanned).then(
+    const deploying = deployAgain({ ...context, signal }, destination, { files, saved: [...unseen], onPlanned }).then(
       () => unseen.clear(),
       (error: unknown) => {
-        // The command ends with its cluster, and says so itself.
+        // If the cluster was removed, the caller ends the command and reports that.
         const isOver = signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_REMOVED');
         if (!isOver) context.progress.note(formatError(error, createStyle(false), false).trimEnd());
       },
@@ -78,12 +78,18 @@ const describeAppWritten = (file: string) =>
   `${file} changes after each deployment, as if an app wrote it. Such changes are ignored from now on; ` +
   'better let the app write into its sandbox, or name the file in .gitignore.';
 
+/** One round of `deploy --watch`. */
+interface WatchRound {
+  files: FileWatch;
+  /** The files that were saved since the last successful deployment. */
+  saved: readonly string[];
+  onPlanned: (planned: PlannedDeployment) => void;
+}
+
 async function deployAgain(
   context: Context<'deploy'>,
   destination: Destination,
-  files: FileWatch,
-  saved: readonly string[],
-  onPlanned: (planned: PlannedDeployment) => void,
+  { files, saved, onPlanned }: WatchRound,
 ): Promise<void> {
   const began = new Date();
   const planned = await planDeployment(context, destination, { ...(await planOptions(context, true)), saved });
@@ -122,7 +128,7 @@ function sourcesOf({ definitions, images }: PlannedDeployment): string[] {
   return [...named, ...images.map(({ folder }) => folder)];
 }
 
-/** Resolves when definitions have been saved, or files that git doesn't ignore. */
+/** Waits until a definition is saved, or another file that git doesn't ignore. */
 async function savedSources(files: FileWatch, definitions: ReadonlySet<string>): Promise<string[]> {
   for (;;) {
     const saved = await files.next();
@@ -144,7 +150,7 @@ async function followOutput(
   const tasks = async () => {
     for (const id of apps)
       if (!finders.has(id)) finders.set(id, createTaskFinder(destination.marathon, mesos, id, { finished: false }));
-    // A new app isn't known at first.
+    // Errors are ignored, because Marathon doesn't know a new app until it has been submitted.
     return (await Promise.all([...finders.values()].map((find) => find().catch(() => [])))).flat();
   };
   const tail = (id: string) => (earlier.has(id) ? earlierLines : undefined);

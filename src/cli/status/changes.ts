@@ -25,7 +25,7 @@ export function statusChanges(before: ShownStatus, after: ShownStatus): string[]
     compare('apps', before.marathon?.apps, after.marathon?.apps);
     compare('deployments', before.marathon?.deployments, after.marathon?.deployments);
   }
-  // One of the statuses may be without Marathon's answer.
+  // A status has no diagnoses if Marathon didn't respond, which must not be reported as a recovery.
   if (before.troubles && after.troubles) changes.push(...troubleChanges(before.troubles, after.troubles));
   return changes;
 }

@@ -6,10 +6,10 @@ import type { CommandContext } from '../spec.ts';
 /** What `status` shows, once or with --watch. */
 export type ShownStatus = StatusDocument & { fullDisk?: FullDisk | undefined };
 
-/** Adds the cluster's disk to a status if it is full. */
+/** Adds `fullDisk` to a status if the cluster's disk is full. */
 export async function withDisk(context: CommandContext, status: StatusDocument): Promise<ShownStatus> {
   const { runtime, state, troubles = [] } = status;
-  // Docker needs a slow request to say where its disk is.
+  // Finding Docker's disk takes a slow request, so it is skipped for a healthy cluster.
   if (runtime === undefined || (runtime === 'docker' && state === 'running' && troubles.length === 0)) return status;
   return { ...status, fullDisk: await findClusterDisk(context, runtime) };
 }

@@ -1,3 +1,5 @@
+/** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
+
 import { describeFullDisk, fullDiskHint } from '../../cluster/full-disk.ts';
 import type { AppTrouble, Endpoints, NodeReport } from '../../cluster/status.ts';
 import { type Component, components, componentTable, elected, portsOf, portTable } from '../../protocols/components.ts';
@@ -67,7 +69,7 @@ export function formatStatus(status: ShownStatus, style: Style): string {
   return lines.join('\n');
 }
 
-/** What the other remarks follow from. */
+/** Formats the root causes, a full disk or an outage, which are listed before the problems that they cause. */
 function formatCauses({ fullDisk, outage }: ShownStatus, style: Style): string[] {
   const disk = fullDisk && { message: describeFullDisk(fullDisk), hint: fullDiskHint(fullDisk) };
   return [disk, outage].flatMap((cause) => (cause ? [`${style.red('✖')} ${cause.message}`, `  ${cause.hint}`] : []));
@@ -79,7 +81,7 @@ function formatFailure({ name, failure }: NodeReport, style: Style): string[] {
   return [`${mark} ${name}: ${failure.message}`, `  ${style.dim(failure.hint)}`];
 }
 
-/** The reasons why apps don't run, one a line. Those that only take time aren't marked as errors. */
+/** Formats why apps aren't running, one line each. Apps that only need more time aren't marked as errors. */
 export function formatTroubles(troubles: readonly AppTrouble[], style: Style): string[] {
   return troubles.map((trouble) => {
     const { mark, text } = formatTrouble(trouble, style);
@@ -130,7 +132,7 @@ function nodeRow(node: NodeReport, style: Style): string[] {
     if (service.ready) return name;
     return node.state === 'running' ? style.red(name) : style.dim(name);
   });
-  // An address that works on this machine, which the cluster's own may not.
+  // The address of a service's URL is preferred, since the host machine may not reach the node's own address.
   const url = node.services.find((service) => service.url)?.url;
   const address = url ? new URL(url).hostname : node.address;
   return [node.name, address, colored(node.state, style), services.join(' ')];

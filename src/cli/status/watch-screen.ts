@@ -9,14 +9,14 @@ import { formatStatus, formatTrouble } from './text.ts';
 /** What the screen shows at a time. */
 export interface View {
   status: ShownStatus;
-  /** Undefined if they are unknown. */
+  /** Undefined if Marathon didn't respond. */
   apps: readonly AppInfo[] | undefined;
 }
 
 export interface Screen {
   columns: number;
   rows: number;
-  /** Removes what must not reach a terminal: much of the text was written by others. */
+  /** Removes control sequences, since much of the text comes from apps and servers. */
   clean(text: string): string;
 }
 

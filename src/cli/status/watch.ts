@@ -23,9 +23,9 @@ const lookAgainMs = 2000;
 const calmSeconds = 10;
 
 /**
- * Shows the status whenever it changes, until Ctrl-C or until the cluster is removed: a terminal shows all of it again, a pipe gets a line for each
- * change, and with --json, a document.
- * @throws DevclusterError notFound / CLUSTER_REMOVED; one that doesn't exist yet is waited for
+ * `status --watch`: shows the status whenever it changes, until Ctrl-C. A terminal is redrawn, a pipe gets a line for
+ * each change, and --json gets a document for each change. A cluster that doesn't exist yet is waited for.
+ * @throws DevclusterError notFound / CLUSTER_REMOVED if the cluster is removed meanwhile
  */
 export async function watchStatus(context: CommandContext, name: string): Promise<number> {
   const clusters = clusterContext(context);
@@ -104,7 +104,7 @@ function watchForNews(context: CommandContext): () => Promise<void> {
       cluster.runtime.watch(cluster.plan, news.set, context.signal);
       void followMarathon(cluster, context.signal, news.set);
     },
-    // It doesn't exist yet; the regular check will find it.
+    // The cluster doesn't exist yet. Polling will find it.
     () => {},
   );
   return async () => {

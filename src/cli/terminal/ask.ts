@@ -3,19 +3,19 @@ import { terminalText } from '../../support/terminal-text.ts';
 import { readPipe } from '../../support/text-file.ts';
 import type { CommandContext } from '../spec.ts';
 
-/** Whether there is a user to ask: both the questions and the answers need a terminal. */
+/** Whether a user can be prompted, which needs a terminal on both stdin and stderr, and no --json. */
 export function canAsk(context: CommandContext): boolean {
   return process.stdin.isTTY === true && process.stderr.isTTY === true && !context.globals.json;
 }
 
-/** Handles Ctrl-C at a question. */
+/** Converts Ctrl-C at a prompt to the usual error for an interrupt. */
 function leave(error: unknown): never {
   if (error instanceof Error && error.name === 'ExitPromptError')
     throw new DevclusterError('interrupted', 'INTERRUPTED', 'Nothing was changed', { cause: error });
   throw error;
 }
 
-/** Asks with inquirer's prompts, on stderr, so that stdout only contains results. */
+/** Runs inquirer's prompts on stderr, so that stdout only contains results. */
 export async function ask<T>(
   question: (prompts: typeof import('./prompts.ts'), context: { output: NodeJS.WriteStream }) => Promise<T>,
 ): Promise<T> {

@@ -2,8 +2,8 @@
 const hanging = 4;
 
 /**
- * Breaks a line into pieces that fit into this many columns: at spaces and after commas, so that addresses stay whole
- * if possible. ANSI colours have no width.
+ * Wraps a line to this many columns. It breaks at spaces and after commas, so that addresses stay whole if possible.
+ * ANSI colours have no width.
  */
 export function foldLine(line: string, columns: number): string[] {
   const width = Math.max(1, columns);

@@ -5,8 +5,7 @@ import type { CommandContext, Output } from '../spec.ts';
 import { createStyle } from './style.ts';
 
 /**
- * A document as JSON, in which the few control characters are escaped that JSON allows in strings but terminals
- * interpret.
+ * Like `JSON.stringify`, but also escapes the control characters that JSON allows in strings and terminals interpret.
  */
 export function jsonText(document: unknown, indent?: number): string {
   const text = JSON.stringify(document, undefined, indent) ?? 'null';

@@ -7,11 +7,14 @@ interface TerminalStep {
   title: string;
   text: string;
   state: 'open' | 'done' | 'failed';
-  /** Redraws; does nothing until listr2 runs the step. */
+  /** Is called after each change of the step: first for `endsSoon`, and then to make listr2 redraw it. */
   changed: () => void;
 }
 
-/** Steps that end within this time aren't drawn. It also delays loading listr2 until their actual work is under way. */
+/**
+ * Steps that end within this time are printed as plain lines. The delay also keeps the loading of listr2 from holding
+ * up the start of their work.
+ */
 const drawAfterMs = 120;
 
 /** Shows longer steps as listr2's spinning tasks, and prints plain lines for the rest. */
@@ -19,13 +22,13 @@ export function createTerminalProgress(write: (text: string) => void, options: P
   const plain = createPlainProgress(write, options);
   const open = new Set<TerminalStep>();
   const shows = new Set<Promise<void>>();
-  /** Redrawing would tear lines apart, so they wait until the tasks end. */
+  /** Redrawing would overwrite printed lines, so they are held back until no step is being drawn. */
   const held: (() => void)[] = [];
   let drawing = 0;
   const whenIdle = (text: string, print: () => void) => {
     if (drawing === 0) return print();
     held.push(print);
-    // The user should see it at once, so it also replaces the text of the step that began last.
+    // So that the user sees a held line at once, it also becomes the text of the newest step.
     const step = [...open].at(-1);
     if (!step) return;
     step.text = text.trim();

@@ -1,4 +1,4 @@
-// The prompts that devcluster uses: the package with all of inquirer's prompts adds an editor and more.
+// The prompts are imported one by one, because inquirer's combined package would add an editor and more to the bundle.
 export { default as confirm } from '@inquirer/confirm';
 export { default as input } from '@inquirer/input';
 export { default as password } from '@inquirer/password';

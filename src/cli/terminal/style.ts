@@ -32,8 +32,8 @@ export function wantsColor(
 }
 
 /**
- * All text for users passes through this, since much of it was written by others. A terminal only gets what can't harm
- * it; a pipe gets the text unchanged, as from `cat`.
+ * Removes harmful control sequences from text for a terminal, since much of it comes from apps and servers. A pipe gets
+ * the text unchanged, as from `cat`.
  */
 export function textFor(stream: { isTTY?: boolean }, text: string, color: boolean): string {
   return stream.isTTY === true ? terminalText(text, color) : text;

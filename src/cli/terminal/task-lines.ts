@@ -14,7 +14,7 @@ export function taskLinePrinter(
   stdout: NodeJS.WritableStream & { isTTY?: boolean } = process.stdout,
 ): (lines: TaskLines) => Promise<void> {
   const paint = createSourceColors(output.color);
-  /** The line that the output ends in, if its task hasn't finished it. */
+  /** The last printed line, if its task hasn't finished it yet. */
   let open: { source: string; text: string } | undefined;
   const format = ({ taskId, stream, lines, isUnfinished }: TaskLines) => {
     const prefix = `${paint(shortName(taskId))}${stream === 'stderr' ? output.style.red('!') : ' '} `;

@@ -12,7 +12,7 @@ import { findProblems } from './preflight.ts';
 import { assertAgentsSupport } from './upstream-agents.ts';
 
 /**
- * Refuses definitions that can't run there, and warns of what will differ, before any of them is deployed.
+ * Rejects definitions that can't run at the destination, and warns of what will differ there, before any is deployed.
  * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, SECRET_MISSING, SECRET_NOT_TEXT;
  *   missing / NO_SECRETS_THERE
  */

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../../config/types.ts';
 import type { Destination } from '../destination.ts';
 
-/** The members of `cluster` in templates. */
+/** The values of `{{cluster.NAME}}` in templates. */
 export type ClusterValues = Readonly<Record<string, string | number | undefined>>;
 
 export function valuesAt({ name, url, cluster }: Destination): ClusterValues {
@@ -16,7 +16,7 @@ export function configuredValues({ name, network, nodes }: ClusterConfig): Clust
   return { name, domain: network.domain, nodes: nodes.length };
 }
 
-/** Placeholders for the others, to find mistakes in definitions before a cluster has its addresses. */
+/** Stand-ins for the cluster's addresses, so that definitions can be validated before the cluster exists. */
 export const placeholderEndpoints: ClusterValues = {
   marathon: 'http://localhost:8080',
   mesos: 'http://localhost:5050',

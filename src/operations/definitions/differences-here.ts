@@ -5,7 +5,7 @@ import type { Destination } from '../destination.ts';
 
 type Cluster = Pick<NonNullable<Destination['cluster']>, 'plan' | 'runtime'>;
 
-/** An app or a pod, as far as it matters here; it isn't checked yet. */
+/** The fields of an app or a pod that matter here. They haven't been validated yet. */
 interface Wanted {
   user?: unknown;
   container?: { type?: unknown; volumes?: { hostPath?: unknown }[] };
@@ -13,13 +13,16 @@ interface Wanted {
   volumes?: { host?: unknown }[];
 }
 
-/** Warnings about definitions that this cluster can't follow, though others would. */
+/** Returns warnings about fields that this cluster can't honour, though a production cluster would. */
 export async function differencesHere(cluster: Cluster, definitions: readonly Definitions[]): Promise<string[]> {
   const users = process.getuid?.() === 0 ? [] : ignoredUsers(cluster.plan.runtime, definitions, ownUserName());
   return [...users, ...(await unseenFolders(cluster, definitions))];
 }
 
-/** Only agents of root's clusters run tasks as other users. @param own the cluster's owner */
+/**
+ * Returns a warning for each `user` that is ignored, since only clusters that root owns can switch users.
+ * @param own the cluster's owner
+ */
 export function ignoredUsers(
   runtime: Cluster['plan']['runtime'],
   definitions: readonly Definitions[],
@@ -39,7 +42,7 @@ export function ignoredUsers(
   });
 }
 
-/** Volumes in the definitions' own folders that the engine doesn't have. */
+/** Returns a warning for each host volume below a definition's folder that the Docker engine can't see. */
 async function unseenFolders({ plan, runtime }: Cluster, definitions: readonly Definitions[]): Promise<string[]> {
   const users = new Map<string, string>();
   for (const each of definitions)

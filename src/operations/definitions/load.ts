@@ -13,11 +13,11 @@ import type { OperationContext } from '../context.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { patchFiles } from './local-patches.ts';
 
-/** What happens for `{{image}}`. */
+/** How the image for `{{image}}` is built and named. */
 export interface ImageOptions {
   /** `never` only names it; `missing` builds it unless this commit has one; `pull` also takes the newest base images. */
   build: 'never' | 'missing' | 'always' | 'pull';
-  /** Its name without a tag; default: after its folder. */
+  /** The image's name without a tag. By default, it is named after its folder. */
   repository?: string | undefined;
 }
 
@@ -25,15 +25,15 @@ export interface LoadOptions {
   paths: readonly string[];
   /** Members of `cluster` in templates. */
   cluster: ClusterValues;
-  /** Only for a local cluster. */
+  /** The configuration's patches, which only apply to the user's own cluster. */
   local?: LocalPatches | undefined;
   /** Whether tasks can be containers. */
   containers: boolean;
-  /** A function names the image for a file itself. */
+  /** If this is a function, it returns the image's name for a file, and nothing is built. */
   image: ImageOptions | ((file: string) => string);
   /** Whether to label apps with the commit. */
   label?: boolean;
-  /** Accepts files without an app, and a group in several files, as released for tests and for `generate`. */
+  /** Accepts files without an app, and a group that is split over files, as the library and `generate` always have. */
   lenient?: boolean;
   plainSecret?: ((name: string) => Promise<string>) | undefined;
 }
@@ -41,7 +41,7 @@ export interface LoadOptions {
 /** An image that `{{image}}` stands for. */
 export interface BuiltImage {
   name: string;
-  /** What it is built from. */
+  /** The folder that the image is built from. */
   folder: string;
   /** Identifies its content; '' if it isn't built yet. */
   content: string;
@@ -54,14 +54,14 @@ export interface LoadedDefinitions {
   images: BuiltImage[];
   /** The folders in which git has failed, so that any of their files may have changed. */
   unreadFolders: ReadonlySet<string>;
-  /** Fills them in again with other values; nothing is read or built twice. */
+  /** Renders the definitions again with other cluster values, without reading or building anything twice. */
   fillIn(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
 }
 
 /**
- * Reads definitions, patches them, fills them in and warns of unknown fields; those that can't run there are refused before anything
- * is built.
- * @throws DevclusterError usage with the place of a mistake; missing / NO_CONTAINERS
+ * Reads definition files, applies the patches, fills in the templates, and warns of unknown fields. Definitions that
+ * need containers where there are none are rejected before any image is built.
+ * @throws DevclusterError usage with the location of the error; missing / NO_CONTAINERS
  */
 export async function loadDefinitions(context: OperationContext, options: LoadOptions): Promise<LoadedDefinitions> {
   const { image, label, lenient, plainSecret, local } = options;
@@ -88,7 +88,9 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
     lazy: {
       git: (file: string) => git(dirname(file)),
       image: async (file: string) =>
-        typeof image === 'function' ? image(file) : imageFor(context, resolve(context.cwd, file), image, git, images),
+        typeof image === 'function'
+          ? image(file)
+          : imageFor(context, resolve(context.cwd, file), image, { git, built: images }),
     },
     source: async (folder: string) => (label ? source(folder) : undefined),
     now: new Date(),
@@ -108,13 +110,12 @@ export async function loadDefinitions(context: OperationContext, options: LoadOp
   return { definitions, images, unreadFolders, fillIn };
 }
 
-/** Names the image of a definition's file; unless it is among `known`, builds it and adds it there. */
+/** Returns the name of the image for a definition file. An image that isn't in `built` yet is built and added. */
 async function imageFor(
   context: OperationContext,
   file: string,
   { build, repository }: ImageOptions,
-  git: typeof gitFacts,
-  known: BuiltImage[],
+  { git, built }: { git: typeof gitFacts; built: BuiltImage[] },
 ): Promise<string> {
   const { root } = await git(dirname(file));
   const folder = findDockerfile(file, root);
@@ -123,7 +124,7 @@ async function imageFor(
       hint: `Put one beside it, or above it up to ${root}; or name an image that exists.`,
     });
   const name = imageName(await git(folder), repository);
-  const other = known.find((each) => each.name === name)?.folder;
+  const other = built.find((each) => each.name === name)?.folder;
   if (other === folder) return name;
   if (other !== undefined)
     throw new DevclusterError('usage', 'SAME_IMAGE', `The images of ${other} and ${folder} would both be ${name}`, {
@@ -131,8 +132,8 @@ async function imageFor(
     });
   const isRebuilt = build !== 'never' && (await prepareImage(context, name, folder, build));
   const content = contentOfImage(name, context.signal);
-  // To show the changes, no docker is needed.
-  known.push({
+  // Showing the changes must work without Docker, so an error is ignored if nothing is built.
+  built.push({
     name,
     folder,
     isRebuilt,

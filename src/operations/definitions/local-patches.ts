@@ -29,7 +29,7 @@ export async function patchFiles(
   const source = local.file === undefined ? 'the configuration' : relative(context.cwd, local.file);
   if (usage.size > 0)
     context.progress.note(`Applying ${usage.size} ${usage.size === 1 ? 'patch' : 'patches'} from ${source}`);
-  // The project's other files are read only as long as something is unused, and their mistakes don't matter here.
+  // An unused patch may be meant for another file of the project, so those are tried too. Their errors are ignored.
   const findUnused = () => describeUnusedPatches(patches, usage);
   for (const path of findUnused().length > 0 ? await listProjectFiles(context, files, local) : []) {
     for (const other of await readDefinitionFiles([path]).catch(() => [])) patch(other);

@@ -24,7 +24,7 @@ export async function findProblems(
   const { workloads, repairs } = readWorkloads(definitions);
   const input = await createInput(context, cluster, workloads);
   const findings = runPreflight(input);
-  // Only names depend on the cluster's other apps, and most definitions have no finding about a name.
+  // Only findings about host names depend on the cluster's other apps, so those apps are fetched only then.
   if (!findings.some(({ kind }) => kind === 'address' || kind === 'balancer')) return [...repairs, ...findings];
   const ids = new Set(workloads.map(({ id }) => id));
   const peers = (await fetchWorkloads(marathon).catch(() => [])).filter(({ id }) => !ids.has(id));
@@ -32,9 +32,9 @@ export async function findProblems(
 }
 
 /**
- * Checks apps as Marathon has them now, to tell why their deployment doesn't proceed.
+ * Checks the apps as Marathon has them now, to find out why their deployment is stuck.
  * @param roots the apps and groups of the deployment
- * @param siblings those that the same command has deployed before, which need their share of the nodes
+ * @param siblings the apps and groups that the same command deployed earlier, which also take capacity
  */
 export async function findDeploymentProblems(
   context: OperationContext,

@@ -1,20 +1,21 @@
-import type { Definitions } from '../../apps/definitions/definition.ts';
+/**
+ * Runs one Marathon deployment: submits a change, waits until its apps run, and rolls it back on request. Every command
+ * and library call that deploys apps ends here.
+ */
+
 import { deployCompletely } from '../../apps/deployments/completion.ts';
-import { changesOf } from '../../apps/deployments/defined-changes.ts';
 import { type DeploymentOutcome, isFailedDeployment } from '../../apps/deployments/deployment.ts';
-import { orderByDependencies } from '../../apps/deployments/deployment-order.ts';
-import { removedBy } from '../../apps/deployments/plan-changes.ts';
+import type { Snapshot } from '../../apps/deployments/rollback-plan.ts';
 import type { Change } from '../../apps/deployments/unlocked-change.ts';
 import { changeUnansweredWithin } from '../../clients/timeout.ts';
 import type { DeploymentResult } from '../../protocols/marathon/types.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { byDeadline, graceMs } from '../../support/deadline.ts';
-import { DevclusterError, ifFound } from '../../support/errors.ts';
+import { DevclusterError } from '../../support/errors.ts';
 import type { Step } from '../../support/progress.ts';
 import type { OperationContext } from '../context.ts';
 import { type Destination, evidenceAt } from '../destination.ts';
 import { whileItExists } from '../removed-cluster.ts';
-import { announceLosses, noteEarlierData, type VolumeLoss } from '../trash/notices.ts';
 import { readSnapshot, rollBack } from './rollback.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { afterAcceptance, submitChange } from './submit-change.ts';
@@ -22,15 +23,15 @@ import { afterAcceptance, submitChange } from './submit-change.ts';
 /** How a deployment ended or, if nobody waited for that, only its id and version. */
 export type Deployed = DeploymentOutcome | DeploymentResult;
 
-/** A change of apps. */
+/** A change to submit to Marathon, and the apps to wait for. */
 export interface Deployment {
-  /** The title of its step. */
+  /** The title of the progress step. */
   title: string;
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: Change;
-  /** The data of the apps that it removes, which a rollback restores. */
-  losses?: readonly VolumeLoss[];
+  /** Runs after an attempt to roll the deployment back, and returns the error to throw in place of the given one. */
+  afterRollback?: (error: DevclusterError) => Promise<DevclusterError>;
   /** The apps and groups that the same command has deployed before. */
   siblings?: readonly string[];
 }
@@ -47,9 +48,9 @@ export interface DeployOptions {
   rollback?: boolean | undefined;
   /** Milliseconds for which instances without a health check must stay up. */
   stayUpMs?: number;
-  /** Accepts apps that end. */
+  /** Whether the deployment also succeeds if tasks exit. */
   mayEnd?: boolean | undefined;
-  /** Whether to note each change of an instance, besides updating the step. */
+  /** Whether to print a line for each change of an instance, besides updating the step. */
   notesInstances?: boolean;
   /** Whether it is an error that another deployment replaces this one; otherwise the outcome says so. */
   throwsIfReplaced?: boolean;
@@ -57,14 +58,27 @@ export interface DeployOptions {
   isLiteral?: boolean;
 }
 
-/**
- * Short, but long enough for programs that fail at their start because something is missing; the help of `deploy`
- * states it.
- */
+/** This is short, but long enough to catch programs that crash at start-up. The help of `deploy` states it. */
 const defaultStayUpMs = 1000;
 
+/** The state of one call of `runDeployment`. */
+interface DeploymentRun {
+  context: OperationContext;
+  destination: Destination;
+  deployment: Deployment;
+  options: DeployOptions;
+  step: Step | undefined;
+  /** On the clock of `performance.now()`. */
+  deadline: number;
+  /** Tells a user who presses Ctrl-C that Marathon continues. */
+  interruptMessage: string;
+  /** The id of the latest deployment that Marathon has accepted in this run. */
+  deploymentId?: string;
+  hasFailed?: boolean;
+}
+
 /**
- * Makes a change, waits until its apps run and shows the progress as one step.
+ * Submits a change, waits until its apps run, and shows the progress as one step.
  * @throws DevclusterError deployment / DEPLOYMENT_FAILED, DEPLOYMENT_TIMEOUT or ROLLED_BACK
  */
 export async function runDeployment(
@@ -73,77 +87,51 @@ export async function runDeployment(
   deployment: Deployment,
   options: DeployOptions,
 ): Promise<Deployed> {
-  const { marathon, own, cluster } = destination;
   const [step] = context.progress.steps([deployment.title]);
-  const before = options.rollback ? await readSnapshot(marathon) : undefined;
-  const timeoutMs = options.timeoutSeconds * 1000;
-  const deadline = performance.now() + Math.max(0, timeoutMs - (destination.timeout?.restart() ?? 0));
-  const goesOn = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
-  let submitted: string | undefined;
-  let hasFailed = false;
-  const submit = async (one: Change) => {
-    const result = await submitChange(one, own.isAbandoned, options.force === true);
-    if (submitted) own.end(submitted);
-    submitted = result.deploymentId;
-    own.begin(submitted);
-    // The command may have been interrupted, or have timed out, before Marathon answered.
-    if (context.signal.aborted || hasFailed) own.leave(submitted);
-    context.lastWords?.add(goesOn);
-    return result;
-  };
+  const snapshot = options.rollback ? await readSnapshot(destination.marathon) : undefined;
+  const preparationMs = destination.timeout?.restart() ?? 0;
+  const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
+  const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
+  const run: DeploymentRun = { context, destination, deployment, options, step, deadline, interruptMessage };
   let outcome: DeploymentOutcome;
   try {
-    if (options.wait === false) {
-      const result = await byDeadline(submit(deployment.change), deadline + graceMs, () =>
-        changeUnansweredWithin(timeoutMs),
-      );
-      step?.done('submitted');
-      return result;
-    }
-    outcome = await submitAndWait(context, destination, deployment, options, { submit, step, deadline });
+    if (options.wait === false) return await submitWithoutWaiting(run);
+    outcome = await submitAndWait(run);
   } catch (error) {
-    hasFailed = true;
-    if (submitted) own.leave(submitted);
-    step?.fail();
-    if (!isFailedDeployment(error)) throw submitted ? afterAcceptance(error, submitted) : error;
-    const limits = { timeoutMs, stayUpMs: defaultStayUpMs };
-    if (before) {
-      destination.timeout?.restart();
-      const rolledBack = await rollBack(context, destination, error, before, limits);
-      const { losses = [] } = deployment;
-      if (losses.length === 0) throw rolledBack;
-      const { withDataRestored } = await import('../trash/roll-back.ts');
-      throw await withDataRestored(context, destination, rolledBack, { ...options, losses });
-    }
-    if (!cluster || options.isLiteral) throw error;
-    throw await byDeadline(
-      withStartAdvice(error, marathon, cluster.plan.runtime),
-      performance.now() + graceMs,
-      () => error,
-    );
+    markFailed(run);
+    throw await handleFailure(run, error, snapshot);
   } finally {
     destination.timeout?.restart();
-    context.lastWords?.delete(goesOn);
+    context.lastWords?.delete(interruptMessage);
   }
-  if (submitted) own.end(submitted);
-  if (outcome.state === 'success') step?.done(`in ${outcome.seconds} s`);
-  else step?.fail(outcome.reason);
-  if (outcome.state === 'success' || !options.throwsIfReplaced) return outcome;
-  const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
-  throw new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details: outcome });
+  return finishDeployment(run, outcome);
 }
 
-async function submitAndWait(
-  context: OperationContext,
-  destination: Destination,
-  { apps, change, siblings = [] }: Deployment,
-  { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances }: DeployOptions,
-  {
-    submit,
-    step,
-    deadline,
-  }: { submit: (change: Change) => Promise<DeploymentResult>; step: Step | undefined; deadline: number },
-): Promise<DeploymentOutcome> {
+/** Submits a change, and records that this process waits for its deployment. A run can submit several changes. */
+async function submitAndRecord(run: DeploymentRun, change: Change): Promise<DeploymentResult> {
+  const { context, options } = run;
+  const { own } = run.destination;
+  const result = await submitChange(change, own.isAbandoned, options.force === true);
+  if (run.deploymentId) own.end(run.deploymentId);
+  run.deploymentId = result.deploymentId;
+  own.begin(run.deploymentId);
+  // The command may have been interrupted, or have timed out, before Marathon responded.
+  if (context.signal.aborted || run.hasFailed) own.leave(run.deploymentId);
+  context.lastWords?.add(run.interruptMessage);
+  return result;
+}
+
+async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResult> {
+  const timeoutError = () => changeUnansweredWithin(run.options.timeoutSeconds * 1000);
+  const result = await byDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
+  run.step?.done('submitted');
+  return result;
+}
+
+async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
+  const { context, destination, step, deadline } = run;
+  const { apps, change, siblings = [] } = run.deployment;
+  const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, notesInstances } = run.options;
   let ended = false;
   const findProblems = async () =>
     (await import('../definitions/preflight.ts')).findDeploymentProblems(context, destination, apps, siblings);
@@ -161,37 +149,47 @@ async function submitAndWait(
   };
   try {
     return await whileItExists(context, destination.cluster, () =>
-      deployCompletely(destination.marathon, submit, change, options),
+      deployCompletely(destination.marathon, (next) => submitAndRecord(run, next), change, options),
     );
   } finally {
     ended = true;
   }
 }
 
+function markFailed(run: DeploymentRun): void {
+  run.hasFailed = true;
+  if (run.deploymentId) run.destination.own.leave(run.deploymentId);
+  run.step?.fail();
+}
+
 /**
- * Deploys definitions, one deployment after the other, in the order of their dependencies.
- * @param options `verb` precedes the apps' names in the titles of the steps
+ * Rolls a failed deployment back if there is a snapshot, and otherwise adds advice to its error.
+ * @returns the error to throw
  */
-export async function deployDefinitions(
-  context: OperationContext,
-  destination: Destination,
-  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
-  { verb = '', ...options }: DeployOptions & { verb?: string },
-): Promise<Deployed[]> {
-  const deployed: Deployed[] = [];
-  const changes = orderByDependencies(definitions).flatMap((each) => changesOf(destination.marathon, each));
-  await noteEarlierData(context, destination, definitions);
-  for (const [i, { apps, change, group }] of changes.entries())
-    try {
-      const before = group && (await ifFound(destination.marathon.group(group.id)));
-      const losses = await announceLosses(context, destination, group && before ? removedBy(group, before) : []);
-      const title = `${verb}${apps.join(', ')}`;
-      const siblings = changes.slice(0, i).flatMap((each) => each.apps);
-      deployed.push(await runDeployment(context, destination, { title, apps, change, losses, siblings }, options));
-    } catch (error) {
-      const left = changes.slice(i + 1).flatMap((each) => each.apps);
-      if (left.length > 0) context.progress.warn(`not deployed: ${left.join(', ')}`);
-      throw error;
-    }
-  return deployed;
+async function handleFailure(run: DeploymentRun, error: unknown, snapshot: Snapshot | undefined): Promise<unknown> {
+  const { context, destination, deployment, options, deploymentId } = run;
+  if (!isFailedDeployment(error)) return deploymentId ? afterAcceptance(error, deploymentId) : error;
+  if (snapshot) {
+    destination.timeout?.restart();
+    const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
+    const rollbackError = await rollBack(context, destination, error, { before: snapshot, ...limits });
+    return deployment.afterRollback?.(rollbackError) ?? rollbackError;
+  }
+  const { marathon, cluster } = destination;
+  if (!cluster || options.isLiteral) return error;
+  return byDeadline(withStartAdvice(error, marathon, cluster.plan.runtime), performance.now() + graceMs, () => error);
+}
+
+/** Ends the step. An outcome other than success means that another deployment has replaced this one. */
+function finishDeployment(run: DeploymentRun, outcome: DeploymentOutcome): DeploymentOutcome {
+  const { destination, options, step, deploymentId } = run;
+  if (deploymentId) destination.own.end(deploymentId);
+  if (outcome.state === 'success') {
+    step?.done(`in ${outcome.seconds} s`);
+    return outcome;
+  }
+  step?.fail(outcome.reason);
+  if (!options.throwsIfReplaced) return outcome;
+  const message = `The deployment of ${outcome.apps.join(', ')} failed: ${outcome.reason}`;
+  throw new DevclusterError('deployment', 'DEPLOYMENT_FAILED', message, { details: outcome });
 }

@@ -4,21 +4,22 @@ import { valueOr } from '../../support/errors.ts';
 import { identify, isAlive, type ProcessIdentity } from '../../support/process.ts';
 
 /**
- * The deployments that this user's commands have started in one place. Nothing here throws: Marathon has accepted the
- * deployment by then, and one without a record only counts as started by another program.
+ * Tracks the deployments that this user's commands have started at one destination, so that a later command can cancel
+ * an abandoned one without --force. No method throws: Marathon has accepted the deployment by then, and a lost record
+ * only makes it look like another program's.
  */
 export interface OwnDeployments {
-  /** Records that this process waits for it. Synchronous, since Ctrl-C may follow at once. */
+  /** Records that this process waits for the deployment. It is synchronous, since Ctrl-C may follow at once. */
   begin(id: string): void;
-  /** Records that nobody waits for it any more, although this process continues. */
+  /** Records that this process has stopped waiting for the deployment, although the process continues. */
   leave(id: string): void;
   /** Removes the record of a deployment that Marathon has finished. */
   end(id: string): void;
-  /** Whether it may be cancelled without asking: nobody waits for it any more. */
+  /** Whether nobody waits for the deployment any more, so that it may be cancelled without asking. */
   isAbandoned(id: string): boolean;
 }
 
-/** Older deployments have ended, or their user has forgotten them, too. */
+/** Records are deleted after this time, by which their deployments have ended or been forgotten. */
 const keptMs = 7 * 24 * 3600 * 1000;
 
 /**

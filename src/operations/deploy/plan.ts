@@ -15,7 +15,8 @@ import { type BuiltImage, type ImageOptions, loadDefinitions } from '../definiti
 import type { Destination } from '../destination.ts';
 import { plainSecrets } from '../secrets.ts';
 import { findLosses } from '../trash/notices.ts';
-import { type Deployed, type DeployOptions, deployDefinitions } from './deploy.ts';
+import type { Deployed, DeployOptions } from './deploy.ts';
+import { deployDefinitions } from './deploy-definitions.ts';
 
 export interface PlannedChange extends AppChange {
   /** What happens to the data of an app that is removed; absent if it has none. */
@@ -35,7 +36,7 @@ export interface PlannedDeployment {
 export interface PlanOptions extends Force {
   paths: readonly string[];
   image: ImageOptions;
-  /** The cluster whose secrets are written into the definitions; undefined: they are referred to. */
+  /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
   plainSecretsOf?: string | undefined;
   /** Files that have changed since the last deployment: apps that may run them are replaced. */
   saved?: readonly string[];

@@ -16,13 +16,15 @@ export async function readSnapshot(marathon: MarathonClient): Promise<Snapshot> 
   return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
 }
 
-/** Restores what ran before a failed deployment. @returns its error, with the result of the rollback */
+/**
+ * Restores what ran before a failed deployment, for `--rollback`.
+ * @returns the deployment's error, with the result of the rollback as its hint
+ */
 export async function rollBack(
   context: OperationContext,
   destination: Destination,
   error: DevclusterError & { details: FailedDeployment },
-  before: Snapshot,
-  limits: { timeoutMs: number; stayUpMs: number },
+  { before, ...limits }: { before: Snapshot; timeoutMs: number; stayUpMs: number },
 ): Promise<DevclusterError> {
   const { kind, message, details } = error;
   // There is nothing to undo if no app was changed.
@@ -47,9 +49,10 @@ export async function rollBack(
   }
 }
 
+/** Submits one change of the rollback, and waits for these apps. It returns true so that `ifFound` can tell success. */
 type Run = (apps: readonly string[], change: () => Promise<DeploymentResult>) => Promise<true>;
 
-/** Says which apps' folders don't have the files of their earlier versions, and how to get those. */
+/** Returns a sentence for each app whose folder no longer has the files of the restored version. */
 async function describeOtherFiles(ids: readonly string[], before: Snapshot): Promise<string[]> {
   const sentences: string[] = [];
   for (const stored of ids.flatMap((id) => before.get(id) ?? [])) {
@@ -77,7 +80,7 @@ interface Restoring {
   change: () => Promise<DeploymentResult>;
   timeoutMs: number;
   stayUpMs: number;
-  /** Gets a sentence for each app that waits for a node. */
+  /** Collects a sentence for each restored app that waits for a node. */
   waiting: string[];
 }
 
@@ -87,7 +90,7 @@ async function awaitRestored(
   { apps, change, timeoutMs, stayUpMs, waiting }: Restoring,
 ): Promise<true> {
   const proof = { apps, stayUpMs, evidence: evidenceAt(destination) };
-  // What was on a node that is away can't run before that is back.
+  // An app that needs an unreachable node can't run until the node returns, so the wait is aborted.
   const restored = new AbortController();
   const onProgress = (text: string, trouble?: Trouble) => {
     if (trouble?.kind !== 'unplaced' || !trouble.away) return;

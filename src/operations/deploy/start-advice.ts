@@ -1,3 +1,5 @@
+/** Recognises common reasons why an app or a job fails at start-up from its output, and suggests a fix. */
+
 import type { FailedDeployment } from '../../apps/deployments/deployment.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
@@ -55,7 +57,8 @@ function withHint(error: DevclusterError, lines: readonly (string | undefined)[]
 }
 
 /**
- * Adds advice to a deployment's error if an app lacks something that other clusters or the user's own folder have.
+ * Adds advice to a deployment's error if an app failed to start for a well-known reason, such as files that are only in
+ * the user's folder.
  * @param isRoots whether root owns the cluster, so that tasks have their app's user
  */
 export async function withStartAdvice(

@@ -6,7 +6,7 @@ import { activityLine } from '../activity.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import type { ReportSubject } from './write.ts';
 
-/** A summary shows the last ones. */
+/** How many of the newest entries a summary shows. */
 const shownEntries = 15;
 
 /**

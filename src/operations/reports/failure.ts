@@ -21,10 +21,10 @@ export interface FailedTest {
 const shownLines = 10;
 
 /**
- * Saves the state and logs of a failing test's cluster, and summarises them. With DEVCLUSTER_KEEP=1 the cluster stays
+ * Saves the state and logs of a failed test's cluster, and summarises them. With DEVCLUSTER_KEEP=1, the cluster is kept
  * after the tests.
- * @param folder below which each test gets a folder; `removeReports` removes them
- * @param warn gets the warning if the report can't be written; without it, that is part of the text
+ * @param folder the parent of the reports' folders, which `removeReports` clears
+ * @param warn receives the warning if the report can't be written; by default, the warning is part of the text
  * @returns text for the test's output
  */
 export async function saveFailure(

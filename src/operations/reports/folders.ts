@@ -1,10 +1,12 @@
+/** Creates the folders for reports about failed tests, and removes those of earlier runs. */
+
 import { createHash } from 'node:crypto';
 import { appendFile, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { systemCode } from '../../support/errors.ts';
 import { readTextIfExists } from '../../support/files.ts';
 
-/** The folder with lists of the written files, a list for each file of tests. Uploads of artifacts leave it out. */
+/** This hidden folder has an index of the report files for each test file. Uploads of CI artifacts skip it. */
 const lists = '.devcluster';
 
 /** Most file systems allow 255 bytes for a name; a number may be added. */
@@ -32,7 +34,7 @@ export async function createReportFolder(folder: string, file: string, name: str
   }
 }
 
-/** Lists the files of a report, so that `removeReports` finds them. */
+/** Adds the files of a report to the index, so that `removeReports` finds them. */
 export async function listReport(folder: string, file: string, written: readonly string[]): Promise<void> {
   const list = listOf(folder, file);
   await mkdir(dirname(list), { recursive: true });
@@ -62,7 +64,7 @@ async function removeWithFolders(folder: string, path: string): Promise<void> {
     await rm(path, { force: true });
     for (let above = dirname(path); isBelow(folder, above); above = dirname(above)) await rmdir(above);
   } catch {
-    // It has other files, or was removed already. What stays doesn't hinder the tests.
+    // The folder isn't empty, or is already gone. Leftovers don't affect the tests.
   }
 }
 

@@ -2,7 +2,7 @@ import { withoutAgentLines } from '../../apps/tasks/files.ts';
 import { excerptOf } from '../../support/informative-line.ts';
 import type { TaskOutput } from './task-output.ts';
 
-/** Together about a screen. */
+/** These limits keep the summary to about one screen. */
 const mostStreams = 6;
 const mostLines = 24;
 const longestLine = 200;

@@ -8,21 +8,21 @@ import type { Variables } from '../context.ts';
 import type { TaskOutput } from './task-output.ts';
 
 /**
- * What a reset has removed. A report may be made later, and by another process: `run` only learns of a failure when its
- * command has ended.
+ * The task output and history that a reset between tests has removed. It is saved to a file, because another process
+ * may write the report later: `run` only learns of a failure when its command has ended.
  */
 export interface RemovedOutput {
   output: TaskOutput[];
-  /** Those of the apps, in which redaction finds the secrets that the output may have. */
+  /** The apps' definitions, in which redaction finds the secrets that the output may contain. */
   definitions: unknown;
   /** The entries of the history. */
   activity?: ActivityEntry[];
 }
 
-/** In characters: a report leaves out the older resets beyond this. */
+/** A report reads the newest resets until it has this many characters. */
 const mostRead = 4_000_000;
 
-/** It is removed with the cluster. */
+/** The folder is inside the cluster's, so it is removed with the cluster. */
 export function removedOutputFolder(env: Variables, cluster: string): string {
   return join(statePaths(env).cluster(cluster).folder, 'removed-output');
 }

@@ -1,3 +1,5 @@
+/** Collects and writes a report about a test's cluster: its status, apps, history and logs. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { storedValues } from '../../apps/secrets/store.ts';
@@ -38,8 +40,9 @@ export interface Report {
 }
 
 /**
- * Errors are included: a report is made when something is broken.
- * @param since only log lines of services, and output that resets have removed, since then; in milliseconds since 1970
+ * Collects a report in memory. A part that can't be read contains its error instead, since reports are made when
+ * something is broken.
+ * @param since limits the services' logs and the output from resets; in milliseconds since 1970
  * @param summary lines to print, from which the same secrets are removed
  */
 export async function collectReport(
@@ -113,7 +116,7 @@ function historyOf({ record, calls }: ReportSubject) {
 
 async function outputOf({ record, env, group }: ReportSubject, apps: Promise<{ id: string }[]>, since?: number) {
   const { mesos, marathon } = clientsOf(record.plan);
-  // Redaction finds the secrets of pods only here.
+  // The group is fetched for redaction, which finds the secrets of pods nowhere else.
   const current = marathon.group(group).catch(() => undefined);
   // The apps of a run's set-up are outside the worker's group.
   const others = group === '/' ? [] : await apps.catch(() => []);

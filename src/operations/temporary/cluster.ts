@@ -25,9 +25,9 @@ export interface TemporaryCluster extends UpResult {
 }
 
 /**
- * Creates a cluster with its secrets, which is removed with its owner, however that ends.
- * @param owner default: this process
- * @throws DevclusterError; then nothing is left behind
+ * Creates a cluster for tests or `run`, with its secrets. It is removed when its owner ends, even by a crash.
+ * @param owner by default, this process
+ * @throws DevclusterError after removing what was created
  */
 export async function startTemporary(
   context: OperationContext,
@@ -41,7 +41,7 @@ export async function startTemporary(
   const remove = async () => {
     const ending = createClusterContext({ ...context, signal: new AbortController().signal });
     const record = await ending.records.read(name).catch(() => undefined);
-    // Without an owner, it is kept since a test has failed.
+    // A record without an owner means that the cluster is kept because a test has failed.
     if (!record || record.owner) await down(ending, name, { keepData: false, wait: true });
     await release();
   };
@@ -93,8 +93,8 @@ export async function deployFirstApps(
 }
 
 /**
- * The variables for a test's cluster. Where the user has no folder for its files, as with a random user id in a
- * container, that for temporary files is used.
+ * Returns the environment for a test's cluster. If the user can't write the state folder, as with a random user id in a
+ * container, XDG_STATE_HOME is set to a temporary folder.
  */
 export function environmentOf(
   { stateHome }: { stateHome?: string | undefined },
@@ -115,7 +115,7 @@ function canCreate(folder: string): boolean {
   }
 }
 
-/** A unique name. */
+/** Generates a unique name for a temporary cluster. */
 export function newName(kind: 'test' | 'run'): string {
   return `${kind}-${randomBytes(5).toString('hex')}`;
 }

@@ -4,15 +4,15 @@ import { silentProgress } from '../../support/progress.ts';
 import { shellWord } from '../../support/shell-word.ts';
 import type { Variables } from '../context.ts';
 
-/** Whether the cluster of a failed test shall stay, so that one can look at it. */
+/** Whether the user wants to keep the cluster of a failed test, to inspect it. */
 export function keepsFailed(env: Variables = process.env): boolean {
   return env.DEVCLUSTER_KEEP === '1';
 }
 
 /**
- * Takes a cluster from its owner, with which it would be removed.
- * @param program what to type to run devcluster
- * @returns how to open and remove it
+ * Removes the owner from a cluster's record, so that the cluster outlives the tests.
+ * @param program what the user types to run devcluster
+ * @returns lines that say how to open and remove the cluster
  */
 export async function keepCluster(name: string, env: Variables, program = 'npx devcluster'): Promise<string[]> {
   const { signal } = new AbortController();

@@ -1,3 +1,5 @@
+/** Finds the test runner or npm that launched this process, so that temporary clusters can end with it. */
+
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { valueOr } from '../../support/errors.ts';
@@ -44,7 +46,10 @@ export function watchNpm(env: Variables, onEnd: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-/** The parent, or the parent of the shell that runs npm's script, unless that starts something in the background. */
+/**
+ * Returns the pid of the npm that waits for this process: its parent, or the parent of the script's shell. A script
+ * that starts something in the background doesn't count, since npm may end first on purpose.
+ */
 function findNpm({ npm_lifecycle_script: script }: Variables): number | undefined {
   if (script === undefined || /(?<![&<>])&(?!&)/.test(script)) return undefined;
   const parent = inspect(process.ppid);

@@ -12,13 +12,12 @@ const graceMs = 2_000;
 type Scope = 'all' | 'group';
 
 /**
- * The processes of a run of tests: the command of `devcluster run`, workers of test runners, and all of their
- * descendants. They are found by the variable with the address of their cluster, since a recorded pid might belong to
- * another process by then. Nodes and reapers that they have started are left out, so that their own clusters are
- * kept or removed properly.
- * @param ownerId of the run's owner
- * @param known are included with their descendants, even if their variables can't be read
- * @param scope `group`: only those in the process group of this process
+ * Finds the processes of a test run: the command of `devcluster run`, the workers of test runners, and their
+ * descendants. They are recognised by the run's environment variable, since a recorded pid may have been reused. Nodes
+ * and reapers that they have started are left out, so that their clusters are kept or removed properly.
+ * @param ownerId the id of the run's owner
+ * @param known processes to include with their descendants, even if their variables can't be read
+ * @param scope `group` limits the result to the process group of this process
  */
 export async function findCommands(
   ownerId: string,
@@ -26,7 +25,7 @@ export async function findCommands(
   scope: Scope = 'all',
 ): Promise<TaggedProcess[]> {
   const all = await listProcesses([hostVariable, reaperVariable, runVariable]);
-  // The first two variables have paths as values.
+  // Nodes and reapers are recognised by their tag, which is a path, whereas the tag of a run is JSON.
   const others = all.filter(({ pid, tag }) => pid !== process.pid && !tag?.startsWith('/'));
   const members = membersOf(others, { leaders: known, tagged: (tag) => ownerIn(tag) === ownerId });
   const own = all.find(({ pid }) => pid === process.pid);

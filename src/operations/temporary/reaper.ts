@@ -1,10 +1,15 @@
+/**
+ * A reaper is a detached shell that outlives the owner of temporary clusters. If the owner dies without removing them,
+ * the reaper runs `prune --test`.
+ */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type ClusterOwner, ownThisProcess } from '../../cluster/owner.ts';
 import { packageRoot } from '../../support/package-root.ts';
 import { findTestRunner } from './launchers.ts';
 
-/** The variable that every reaper has: the folder of the clusters' records. */
+/** The environment variable that marks a reaper. Its value is the folder of the clusters' records. */
 export const reaperVariable = 'DEVCLUSTER_REAPER';
 
 /**
@@ -29,8 +34,9 @@ const passedOn = [
 ];
 
 /**
- * Reads until the owner writes `bye`, or until its end of the pipe closes, which happens however the owner ends.
- * Node.js is only started then: until that, the reaper is a sleeping shell that takes a megabyte.
+ * The reaper's script reads its stdin until the owner writes `bye`, or until the pipe closes because the owner has
+ * died. Only in the latter case does it start Node.js to prune; until then it is a sleeping shell that takes a
+ * megabyte.
  */
 const script = `
 while read -r word && [ "$word" != bye ]; do :; done
@@ -50,7 +56,7 @@ while sleep 2 && kill -0 $$ && kill -0 $PPID; do
 done &`;
 
 let owner: ClusterOwner | undefined;
-/** By the folder of the clusters' records. */
+/** The running reapers, by the folder of the clusters' records, each with the number of clusters that need it. */
 const reapers = new Map<string, { child: ChildProcess; clusters: number }>();
 
 /** This process, or this worker thread, as the owner of the clusters it starts. */

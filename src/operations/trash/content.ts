@@ -1,3 +1,5 @@
+/** Reads and deletes the contents of the trash, where nodes keep the persistent volumes of removed apps. */
+
 import { type Removal, removalsOf } from '../../apps/trash/removals.ts';
 import { parseVolume, volumesOf } from '../../apps/trash/volumes.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
@@ -13,7 +15,7 @@ export interface ClusterTrash {
   nodes: NodeTrash[];
   /** The newest first. */
   removals: Removal[];
-  /** False if volumes of removed apps are still on their way. */
+  /** False if some volumes of removed apps haven't reached the trash yet. */
   isSettled: boolean;
 }
 

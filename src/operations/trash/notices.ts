@@ -1,3 +1,5 @@
+/** Tells the user what a removal does to an app's data, and when the trash has data for an app. */
+
 import { allApps, type Definitions } from '../../apps/definitions/definition.ts';
 import { type DataLoss, describeLoss, restoreCommand } from '../../apps/trash/loss.ts';
 import { defaultRemoval, hasData } from '../../apps/trash/removals.ts';
@@ -8,7 +10,7 @@ import type { OperationContext } from '../context.ts';
 import type { Destination } from '../destination.ts';
 import { readTrash, readWorkloads } from './content.ts';
 
-/** With the persistence ids of the app's volumes. */
+/** What happens to a removed app's data, with the persistence ids of its volumes. */
 export type VolumeLoss = DataLoss & { volumes: string[] };
 
 /** What happens to data if these apps, pods and groups are removed. */
@@ -33,7 +35,7 @@ export async function findLosses(
   });
 }
 
-/** Undefined if the app has never had data. An upstream Marathon may not list the volumes of stopped instances. */
+/** Returns undefined if the app has never had data. An upstream Marathon may not list stopped instances' volumes. */
 function fateOf(volumes: readonly string[], nodes: readonly NodeTrash[] | undefined): DataLoss['fate'] | undefined {
   if (!nodes) return 'target';
   if (nodes.some(({ state }) => state === 'upstream')) return 'upstream';
@@ -53,7 +55,7 @@ export async function announceLosses(
   return losses;
 }
 
-/** Says which of the apps that are about to be deployed have data in the trash that they lack. */
+/** Tells the user which of the apps to deploy will start without data that the trash still has. */
 export async function noteEarlierData(
   { progress, signal }: OperationContext,
   { marathon, cluster }: Destination,

@@ -1,6 +1,7 @@
 /**
- * Restores a removal: marks its entries, lets Marathon create the app's volumes, stops the app, swaps the data in, and
- * starts the app. Each step can be repeated, and the marks say what is done, so running it again finishes it.
+ * Restores a removed app's data from the trash: marks the trash entries, lets Marathon create the app's volumes, stops
+ * the app, swaps the data in, and starts the app. Each step is idempotent, and the marks record the progress, so
+ * repeating an interrupted restore finishes it.
  */
 
 import { catalogGroup } from '../../apps/catalog/installed.ts';
@@ -30,7 +31,7 @@ import { byDeadline, graceMs } from '../../support/deadline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { inStep } from '../../support/progress.ts';
 import { retry } from '../../support/retry.ts';
-import { inTurn } from '../catalog.ts';
+import { inTurn } from '../app-lock.ts';
 import type { OperationContext } from '../context.ts';
 import { type DeployOptions, runDeployment } from '../deploy/deploy.ts';
 import { submitChange } from '../deploy/submit-change.ts';
@@ -60,7 +61,7 @@ const keptForHintMs = 24 * 3_600_000;
 interface Current {
   definition: AppInput;
   instances: number;
-  /** Of each instance. */
+  /** The persistence ids of each instance's volumes. */
   volumes: string[][];
 }
 
@@ -100,7 +101,7 @@ export function restoreApp(
   });
 }
 
-/** Checks all that can be known before anything is changed. */
+/** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
 async function prepare(restore: Restore): Promise<RestoreMark> {
   const { context, trash, removal } = restore;
   const { app, entries, missing } = removal;
@@ -114,7 +115,7 @@ async function prepare(restore: Restore): Promise<RestoreMark> {
   const names = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
   const lacking = entries.map(({ volume }) => parseVolume(volume)?.name ?? '').find((name) => !names.includes(name));
   if (lacking !== undefined) {
-    // The removal that the hint recommends would make this one old enough to be evicted.
+    // The hint recommends removing the app, which could evict this older data from the trash, so it is protected.
     const keptUntil = Date.now() + keptForHintMs;
     for (const { node, ...entry } of entries)
       await putEntry(trashOn(trash, node), { ...entry, keptUntil }, context.signal);
@@ -157,7 +158,7 @@ async function moveData(restore: Restore, mark: RestoreMark): Promise<void> {
   progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${lookUp}`);
 }
 
-/** Leaves only one copy of an entry, on that node: the others would be outdated as soon as the app runs. */
+/** Moves an entry to the target node and deletes its other copies, which would be outdated once the app runs. */
 async function bringTo({ context: { signal }, trash }: Restore, copies: readonly Located[], target: string) {
   const others = copies.filter(({ node }) => node !== target);
   if (others.length === copies.length) {
@@ -195,7 +196,10 @@ async function awaitVolumes(restore: Restore): Promise<{ current: Current; holde
   return retry(look, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
 }
 
-/** The marks go last, so that the command can be repeated until the app runs. They also go if it fails to. */
+/**
+ * Starts the app, and then removes the marks, so that the command can be repeated until then. The marks are also
+ * removed if the deployment fails.
+ */
 async function startAgain(restore: Restore, { instances }: RestoreMark): Promise<Restored> {
   const { context, destination, options, removal } = restore;
   const { app, id } = removal;
@@ -227,8 +231,9 @@ async function readCurrent({ destination, removal }: Restore): Promise<Current |
 }
 
 /**
- * Instances whose volumes no agent has are left out: Marathon may still list one that it has released.
- * @throws DevclusterError if the node of an instance can't take part
+ * Finds the node that holds each instance's volumes. Instances whose volumes no agent has are left out, since Marathon
+ * may still list an instance that it has released.
+ * @throws DevclusterError if the node of an instance is unreachable or has no trash
  */
 function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current): Holder[] {
   return current.volumes.flatMap((volumes) => {
@@ -243,7 +248,7 @@ function holdersOf(app: string, nodes: ClusterTrash['nodes'], current: Current):
   });
 }
 
-/** Deploys the stored definition. If it runs from a folder, its labels name the files that are there now. */
+/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
 async function creation({ context, destination: { marathon }, removal }: Restore): Promise<Change> {
   const stored = withInstances(storedDefinition(removal), instancesIn(removal));
   const version = stored as unknown as StoredVersion;
@@ -270,7 +275,7 @@ function withInstances(definition: AppInput, instances: number): AppInput {
   return isPod(definition) ? { ...definition, scaling: { kind: 'fixed', instances } } : { ...definition, instances };
 }
 
-/** The newest: stopped instances may have had older ones. */
+/** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
 function storedDefinition({ app, id, entries }: Removal): AppInput {
   const [newest] = entries
     .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
@@ -292,7 +297,7 @@ function nodesDown(what: string, nodes: readonly string[]): DevclusterError {
   });
 }
 
-/** In the message, since the hint is replaced if a full disk or an outage is the cause. */
+/** Appends the outcome to the message. A hint would be replaced if a full disk or an outage is the cause. */
 function withOutcome(error: unknown, outcome: string): unknown {
   if (!(error instanceof DevclusterError)) return error;
   const { kind, code, message, hint, details } = error;

@@ -8,7 +8,10 @@ import type { ClusterTrash } from './content.ts';
 import type { VolumeLoss } from './notices.ts';
 import { restoreApp } from './restore.ts';
 
-/** Restores the data of the apps that a deployment removed before it was rolled back. @returns its error, with that */
+/**
+ * Restores the data of the apps that a deployment removed before it was rolled back.
+ * @returns the deployment's error, with a line about each app's data
+ */
 export async function withDataRestored(
   context: OperationContext,
   destination: Destination,
@@ -34,7 +37,7 @@ export async function withDataRestored(
       );
   }
   const { kind, code, message, hint, details } = error;
-  // Not in the hint, which is replaced if a full disk is the cause.
+  // The outcomes go into the message, because the hint is replaced if a full disk is the cause.
   return new DevclusterError(kind, code, [message, ...outcomes].join('\n'), { hint, details, cause: error });
 }
 

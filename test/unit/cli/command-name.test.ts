@@ -19,7 +19,7 @@ describe('what to type to run devcluster again', () => {
     );
   });
 
-  it('is the path where npx would look for it in vain, or elsewhere', () => {
+  it('is its path when npx would not find it', () => {
     expect(nameOf('/home/anna/shop/node_modules/.bin/devcluster', { cwd: '/home/anna/shop-2' })).toBe(
       '/home/anna/shop/node_modules/.bin/devcluster',
     );

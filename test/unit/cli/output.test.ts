@@ -22,7 +22,7 @@ describe('a result', () => {
     expect(JSON.parse(written)).toEqual({ a: 1 });
   });
 
-  it('of a stream is one line an event', () => {
+  it('is one line per event for a stream', () => {
     const lines: string[] = [];
     const output = createOutput((text) => lines.push(text), { json: true, color: false });
     output.event({ text: 'a\nb' }, '');
@@ -32,16 +32,16 @@ describe('a result', () => {
   });
 });
 
-describe('what others wrote', () => {
+describe('text from apps and servers', () => {
   const text = 'a\u001b]0;title\u0007\u001b[31mb';
 
-  it('does a terminal no harm, and is as it was in a pipe', () => {
+  it('is sanitized for a terminal, and unchanged in a pipe', () => {
     expect(textFor({ isTTY: true }, text, true)).toBe('a\u001b[31mb\u001b[0m');
     expect(textFor({ isTTY: true }, text, false)).toBe('ab');
     expect(textFor({}, text, false)).toBe(text);
   });
 
-  it('is the same in a document, without a control character', () => {
+  it('has its control characters escaped in JSON', () => {
     const document = { text: `${text}\u009b2J\u007f` };
     expect(jsonText(document)).not.toMatch(/\p{Cc}/u);
     expect(JSON.parse(jsonText(document))).toEqual(document);
@@ -63,7 +63,7 @@ describe('an error', () => {
     });
   });
 
-  it('says what and what next', () => {
+  it('prints its message and hint', () => {
     expect(formatError(error, plain, false)).toBe('error: Port 8080 is taken\nhint: Take another.\n');
   });
 
@@ -111,7 +111,7 @@ describe('progress in a pipe', () => {
     expect(collect({})).toEqual(['a note\n', 'warning: a warning\n', '✔ ZooKeeper led by node-1\n']);
   });
 
-  it('tells more when verbose', () => {
+  it('includes details with --verbose', () => {
     expect(collect({ verbose: true })).toEqual([
       '  ZooKeeper: node-1 is starting\n',
       'a note\n',
@@ -136,7 +136,7 @@ describe('colours', () => {
     expect(wantsColor(terminal, {}, false)).toBe(false);
   });
 
-  it('take no room in a table', () => {
+  it('have no width in a table', () => {
     const red = '\u001b[31mab\u001b[39m';
     expect(
       formatTable([

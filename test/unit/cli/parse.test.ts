@@ -78,7 +78,7 @@ describe('the command line', () => {
     expect(error.hint).toContain(hint);
   });
 
-  it('shows help as a result, for all of it and for each command', () => {
+  it('shows help as a result, for the program and for each command', () => {
     for (const argv of [[], ['--help'], ['help'], ...commands.map(({ name }) => [name, '--help'])]) {
       const request = parseArguments(argv, commands);
       expect(request.kind === 'text' && request.text).toContain('Usage: devcluster');
@@ -106,7 +106,7 @@ describe('the table of commands', () => {
     );
   });
 
-  it('leads to commands that can be run', async () => {
+  it('has a module with a run function for every command', async () => {
     for (const { name } of commands) expect(typeof (await loadCommand(name)).run, name).toBe('function');
   });
 });

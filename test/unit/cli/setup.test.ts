@@ -12,7 +12,7 @@ describe('the file that init writes', () => {
   const answers = { name: 'shop', nodes: 5, runtime: 'process', engine: 'auto', samples: false } as const;
   const parse = (text: string) => parseConfigFile('/p/devcluster.yml', text, '/p');
 
-  it('is a configuration, also when everything in it is put to use', () => {
+  it('is valid, also with its commented settings enabled', () => {
     const { raw, mistakes } = parse(initFile(answers));
     expect(mistakes).toEqual([]);
     expect(raw).toMatchObject({ name: 'shop', nodes: 5, runtime: 'process', samples: false });
@@ -52,7 +52,7 @@ describe('a status that is watched', () => {
       ...more,
     }) as unknown as StatusDocument;
 
-  it('tells what became different, and nothing else', () => {
+  it('reports only what has changed', () => {
     expect(statusChanges(status(), status())).toEqual([]);
     const full = { ...status(), fullDisk: { path: '/state', lacks: 'space' } } as const;
     expect(statusChanges(status(), full)).toEqual([expect.stringContaining('no space is left for /state')]);

@@ -6,20 +6,20 @@ import type { AppTrouble, StatusDocument } from '../../../src/cluster/status.ts'
 import type { AppInfo } from '../../../src/protocols/marathon/types.ts';
 
 describe('a line that is too long', () => {
-  it('goes on below, and addresses stay whole', () => {
+  it('wraps without splitting an address', () => {
     const line = 'ZooKeeper  127.1.1.1:2181,127.1.1.2:2181,127.1.1.3:2181';
     expect(foldLine(line, 80)).toEqual([line]);
     expect(foldLine(line, 30)).toEqual(['ZooKeeper  127.1.1.1:2181,', '    127.1.1.2:2181,', '    127.1.1.3:2181']);
   });
 
-  it('is broken anywhere only where nothing else helps', () => {
+  it('splits a word only if it is longer than the line', () => {
     expect(foldLine('abcdefgh ij', 5)).toEqual(['abcde', 'fgh', '   ij']);
     for (const width of [1, 2, 3, 7, 19])
       for (const piece of foldLine('node-1  127.1.1.1  running  ZooKeeper* master', width))
         expect(piece.length).toBeLessThanOrEqual(width);
   });
 
-  it('keeps its colours, which take no room', () => {
+  it('keeps its colours, which have no width', () => {
     expect(foldLine('\u001b[31mred\u001b[39m text', 8)).toEqual(['\u001b[31mred\u001b[39m text']);
   });
 });
@@ -40,14 +40,14 @@ describe('the screen of a watched cluster', () => {
   };
   const trouble = { app: '/app-1', kind: 'ended', sentence: 'exited with 3' };
 
-  it('has each app at its place, with what keeps it', () => {
+  it('lists the apps in a fixed order, each with its diagnosis', () => {
     const size = { columns: 80, rows: 40 };
     const [ill, well] = [draw([trouble], 3, size), draw([], 3, size)];
     expect(ill.slice(-4)).toEqual(['✔  /app-0  1/2', '✖  /app-1  1/2  exited with 3', '✔  /app-2  1/2', 'Ctrl-C ends']);
     expect(well.length).toBe(ill.length);
   });
 
-  it('counts the apps that run as they should when there are more than lines', () => {
+  it('only counts the healthy apps when the screen has too few rows', () => {
     const lines = draw([trouble], 100, { columns: 80, rows: 20 });
     expect(lines.length).toBeLessThan(20);
     expect(lines.slice(-3)).toEqual([

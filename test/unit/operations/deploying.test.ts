@@ -7,7 +7,7 @@ import { toDefinitions } from '../../../src/apps/definitions/definition.ts';
 import type { AppInput } from '../../../src/clients/marathon.ts';
 import type { OperationContext } from '../../../src/operations/context.ts';
 import { loadDefinitions } from '../../../src/operations/definitions/load.ts';
-import { deployDefinitions } from '../../../src/operations/deploy/deploy.ts';
+import { deployDefinitions } from '../../../src/operations/deploy/deploy-definitions.ts';
 import type { Destination } from '../../../src/operations/destination.ts';
 import { silentProgress } from '../../../src/support/progress.ts';
 import { skippedWithout } from '../../support/skipped.ts';

@@ -1,0 +1,81 @@
+import type { Trouble } from '../../apps/troubles/trouble.ts';
+import { accessNotesOf, endpointsByLeaders } from '../../cluster/status.ts';
+import type { UpResult } from '../../cluster/up.ts';
+import type { Deployed } from '../../operations/deploy/deploy.ts';
+import type { BringUpResult } from '../../operations/up.ts';
+import { componentsIn, servicesOf } from '../../plan/services.ts';
+import type { ClusterPlan } from '../../plan/types.ts';
+import { componentTable, forApps } from '../../protocols/components.ts';
+import { adaptCommands } from '../../support/command-lines.ts';
+import type { Style } from '../spec.ts';
+import { formatList } from '../terminal/table.ts';
+import { formatAccessNotes, formatEndpoints, formatTroubles } from './text.ts';
+
+/** The text that `up` prints at its end: the outcome, the addresses, the changed apps, and commands to try next. */
+export function formatUpSummary(result: BringUpResult, diagnoses: readonly Trouble[], style: Style): string {
+  const { record, runtime, leaders, outcome } = result;
+  const { apps, removed } = listChangedApps(result.deployed);
+  // If `up` has chosen the engine of a new cluster, it has explained that choice already.
+  const isEngineExplained = outcome === 'created' && record.config.engine === 'auto';
+  return [
+    `${style.bold(`Cluster '${record.name}'`)} ${describeOutcome(result, apps.length + removed.length > 0)}`,
+    ...(isEngineExplained ? [] : [style.dim(describeEngine(record.plan))]),
+    '',
+    formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style),
+    ...formatAccessNotes(accessNotesOf(record, runtime), style),
+    ...(apps.length > 0 ? ['', formatList('Apps:', apps)] : []),
+    ...(removed.length > 0 ? ['', formatList('Removed:', removed)] : []),
+    ...(diagnoses.length > 0 ? ['', ...formatTroubles(diagnoses, style)] : []),
+    '',
+    'Try next:',
+    ...suggestCommands(result, apps[0]),
+  ].join('\n');
+}
+
+function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; removed: string[] } {
+  const outcomes = deployed.filter((each) => 'state' in each);
+  const removed = outcomes.flatMap((each) => each.removed ?? []);
+  const apps = outcomes.flatMap((each) => each.apps).filter((app) => !removed.includes(app));
+  return { apps, removed };
+}
+
+function describeOutcome({ outcome, seconds }: UpResult, hasChangedApps: boolean): string {
+  if (outcome === 'unchanged')
+    return `is ready; ${hasChangedApps ? 'only apps were changed' : 'nothing had to be changed'}`;
+  return `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
+}
+
+/** Says whether embedded or upstream servers run. The other kind is suggested for a second cluster, so no data is lost. */
+function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
+  const services = nodes.flatMap(servicesOf).filter(({ component }) => !componentTable[component].own);
+  const upstream = [...new Set(services.filter(({ engine }) => engine === 'mesos').map(({ component }) => component))];
+  const where = runtime === 'docker' ? 'in Docker' : 'as local processes';
+  const suggestEngine = (engine: string) =>
+    `run in a cluster beside it: \`devcluster -c ${name}-${engine} up --engine ${engine}\``;
+  if (upstream.length === 0)
+    return `These are devcluster's embedded servers ${where}; the upstream programs ${suggestEngine('mesos')}`;
+  const isAllUpstream = services.every(({ engine }) => engine === 'mesos');
+  const titles = upstream.map((component) => componentTable[component].title).join(', ');
+  const subject = isAllUpstream ? 'These are the upstream programs' : `The upstream programs run for ${titles}`;
+  return `${subject} ${where}; the embedded servers ${suggestEngine('embedded')}`;
+}
+
+function suggestCommands({ record, outcome }: UpResult, deployedApp: string | undefined): string[] {
+  const present = componentsIn(record.plan);
+  const canRunApps = forApps.every((component) => present.includes(component));
+  return [
+    ...(present.includes('console') ? [adaptCommands('  devcluster open')] : []),
+    adaptCommands('  devcluster status'),
+    ...(canRunApps
+      ? [adaptCommands('  devcluster apps'), suggestAppCommand(outcome, deployedApp)]
+      : [adaptCommands('  devcluster logs -f')]),
+    adaptCommands`  eval "$(devcluster env)"`,
+    adaptCommands('  devcluster down  # deletes its data too'),
+  ];
+}
+
+function suggestAppCommand(outcome: UpResult['outcome'], deployedApp: string | undefined): string {
+  if (deployedApp !== undefined) return adaptCommands`  devcluster logs ${deployedApp}`;
+  // An existing cluster may have the samples already, so they are only suggested for a new one.
+  return outcome === 'created' ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster logs -f');
+}
