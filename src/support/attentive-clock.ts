@@ -1,40 +1,41 @@
+// On an overloaded machine, healthy servers respond late. The clock in this file measures how late its own timers fire
+// (event-loop lag), so that servers can extend their timeouts instead of declaring each other dead.
 import type { Cancel, Clock } from './clock.ts';
 import { contention } from './contention.ts';
 
-/** A timer with a longer delay shows that this process wasn't running (blocked, stopped, suspended). */
+/** A timer that fires later than this shows that the process wasn't running: it was blocked, stopped or suspended. */
 export const lateMs = 50;
-/**
- * A longer delay can't be due to a busy machine: the process was stopped or suspended, which says nothing about load.
- */
+/** Lag above this is ignored: the process was stopped or suspended, which says nothing about the machine's load. */
 const longestWaitMs = 5000;
 const windowMs = 60_000;
-/** The CPU time that a server's longer turns may take: garbage collection, a large answer. */
+/**
+ * The CPU time that a long turn of a server's event loop may take, such as a garbage collection or a large response.
+ */
 const turnMs = 30;
-/** Concurrent callers ask one after the other, and reading the machine's load costs more than the rest. */
+/** The machine's load is read at most this often, since reading it is costly and callers come in bursts. */
 const sameMomentMs = 200;
 /** Losing this much of a minute counts as overload. */
 const overloadMs = 2000;
 
 /**
- * A clock that notices by late timers when the machine has no time for this process. Periodic work runs at multiples of
- * its interval, so that an idle node wakes only once for all of it. All nodes wake at the same time, so they can answer
- * each other at once.
+ * A clock that measures event-loop lag by how late its timers fire. Periodic work runs at multiples of its interval, so
+ * an idle node wakes only once for all of it. All nodes wake at the same time, and can respond to each other at once.
  */
 export interface AttentiveClock extends Clock {
   /** For how many milliseconds this process couldn't run in the last minute. */
   lostMs(): number;
 }
 
-/** A sentence about the consequences for `who` of losing this much of a minute; undefined if it is negligible. */
+/** Describes that `who` couldn't run for `lostMs` of the last minute. Returns undefined if the loss is negligible. */
 export function describeOverload(who: string, lostMs: number): string | undefined {
   if (lostMs < overloadMs) return undefined;
   return `the machine is overloaded: ${who} could not run for ${(lostMs / 1000).toFixed(1)} s in the last minute`;
 }
 
 /**
- * Its patience is three times the longest delay of the last minute: another process on the same machine may wait as
- * long to receive a question, as long to answer it, and may be less lucky. If this process was lucky, its patience is
- * what can be expected: if n processes compete for each core, a turn takes n times as long.
+ * Peer timeouts are extended by three times the worst event-loop lag of the last minute: a peer on the same machine may
+ * lag as long before it reads a request, again before it responds, and may be less lucky. In case this process was
+ * lucky, the expected lag counts too: if n processes compete for each core, a turn takes n times as long.
  * @param onOverload called once when much time is being lost, and again only after a minute without any loss
  * @param perCore how many processes currently compete for each core
  */

@@ -3,14 +3,17 @@ import { join } from 'node:path';
 import { valueOr } from './errors.ts';
 import { packageRoot } from './package-root.ts';
 
-/** Which devcluster wrote a file or runs a node. `scripts/build.mjs` writes the one of this build. */
+/**
+ * Identifies the build of devcluster that wrote a file or runs a node. `scripts/build.mjs` writes it to
+ * dist/build.json.
+ */
 export interface Build {
   version: string;
   /** Undefined if it was built without its repository. */
   commit?: string | undefined;
   /** When the commit was made, in seconds since 1970; without one, when it was built. Later builds have later times. */
   time: number;
-  /** A hash of the programs that nodes run: builds with the same one differ only in what commands do. */
+  /** A hash of the programs that nodes run. Builds with the same hash differ only in what their commands do. */
   nodes?: string | undefined;
 }
 
@@ -21,7 +24,7 @@ export function describeBuild({ version, commit }: Build): string {
 
 let own: Build | undefined;
 
-/** This build; when the sources run without one, the package's version and the time 0. It never fails. */
+/** Returns the running build, and never fails. Sources that run unbuilt have the package's version and the time 0. */
 export function thisBuild(): Build {
   own ??= readBuild() ?? { version: packageVersion(), time: 0 };
   return own;

@@ -5,14 +5,15 @@ import { Script } from 'node:vm';
 import { valueOr } from './errors.ts';
 
 /**
- * What the command line and a node's host really start with: runs the bundled program, compiled from V8's code cache,
- * which saves a third of the processor time until it does its work. The build makes the cache, named by a hash of the
- * bundle since V8 itself would take a cache for any bundle of the same length; one made by another version of Node.js
- * is refused by V8, and the bundle is compiled as usual.
+ * The entry point of the command line and of a node's host. It runs the bundled program from V8's code cache, which
+ * saves a third of the CPU time at startup. The build creates the cache, and names it by a hash of the bundle, since V8
+ * would accept a cache for any bundle of the same length. V8 rejects a cache from another version of Node.js; the
+ * bundle is then compiled as usual.
  *
- *   node LOADER --write-cache FILE   calls the bundle's `loadAll`, writes the code cache and ends
- *   otherwise                        runs the bundle; with DEVCLUSTER_WRITE_CACHES in its environment, writes into that
- *                                    folder the code cache as it is when the process ends
+ * `node LOADER --write-cache FILE` calls the bundle's `loadAll`, writes the code cache and exits. Any other call runs
+ * the bundle; if DEVCLUSTER_WRITE_CACHES names a folder, the code cache is written there when the process exits.
+ *
+ * The build replaces the two constants below with file names.
  */
 declare const bundleFile: string;
 declare const cacheFile: string;

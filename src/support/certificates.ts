@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { decodeText, readPlainFile } from './text-file.ts';
 
 /**
- * The certificates in a file, as PEM. Browsers and Windows save a single one as DER, too.
+ * Reads the certificates in a file, and returns them as PEM. The file may also be DER, as browsers and Windows save it.
  * @throws Error that says what is wrong, in words that follow the file's name and a colon; the system's errors
  */
 export async function readCertificates(path: string): Promise<string> {
@@ -13,7 +13,7 @@ export async function readCertificates(path: string): Promise<string> {
     const blocks =
       decodeText(bytes).match(/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----.*?-----END .*?-----/gs) ?? [];
     if (blocks.length === 0) throw new Error('there may be a key, but no certificate');
-    // Those copied from another file may be indented.
+    // Certificates that were copied from another file may be indented.
     return blocks.map((block) => new X509Certificate(block.replace(/^[ \t]+|[ \t]+$/gm, '')).toString()).join('');
   } catch (error) {
     throw new Error('it holds no certificate in PEM or DER', { cause: error });

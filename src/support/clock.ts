@@ -14,16 +14,17 @@ export interface Clock {
   /** Runs `fn` every `ms`. */
   every(ms: number, fn: () => void): Cancel;
   /**
-   * How much longer than usual to wait for another process's answer: more than 0 while the machine is too busy to run
-   * its processes on time.
+   * The time to add to a timeout for another process's response. It is above 0 only while the machine is too busy to
+   * run its processes on time.
    */
   patience(): number;
 }
 
-/** A longer one would fire at once: Node.js has only 31 bits for the milliseconds of a timer. */
+/** A timer with a longer delay would fire at once, since Node.js stores the milliseconds in 31 bits. */
 const longestTimerMs = 2 ** 31 - 1;
 /**
- * The offset between the machine's monotonic clock and `performance`, so that several processes use the same multiples.
+ * The offset between the machine's monotonic clock and `performance.now()`. With it, all processes of the machine agree
+ * on the monotonic time, so their periodic work can be aligned.
  */
 const processOriginMs = Number(process.hrtime.bigint()) / 1e6 - performance.now();
 

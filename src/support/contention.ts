@@ -1,3 +1,4 @@
+// Measures how many processes compete for the CPU, so that timeouts can stretch on an overloaded machine.
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 
@@ -5,8 +6,7 @@ import { availableParallelism } from 'node:os';
 const overloaded = 4;
 
 /**
- * How many processes currently compete for each core of this machine, at least 1; always 1 if the system doesn't report
- * it.
+ * Reads how many processes currently compete for each core: at least 1, and always 1 if the system doesn't report it.
  */
 export function contention(): number {
   try {
@@ -22,8 +22,8 @@ export function contention(): number {
 const longestGapMs = 1_000;
 
 /**
- * Returns a function for the time that one process could have used since the last call: if n processes compete for each
- * core, a second counts as 1/n. Only the load at each call counts, so call it often.
+ * Creates a stopwatch that runs slower under load: if n processes compete for each core, a second counts as 1/n. Each
+ * call returns the milliseconds since the previous call. The load is only sampled at each call, so call it often.
  */
 export function fairTime(perCore = contention): () => number {
   let askedMs = performance.now();
@@ -34,7 +34,7 @@ export function fairTime(perCore = contention): () => number {
   };
 }
 
-/** A sentence for the user if the machine is so busy that everything takes longer. */
+/** Returns a warning for the user if the machine is so busy that everything takes longer. */
 export function describeContention(perCore: number): string | undefined {
   if (perCore < overloaded) return undefined;
   return `the machine is overloaded: ${Math.round(perCore)} processes compete for each core`;

@@ -1,12 +1,12 @@
-/** How long a request that is under way when a timeout ends may still take, since its answer often names the cause. */
+/** A request that is in flight when a timeout ends gets this much longer, since its response often names the cause. */
 export const graceMs = 2000;
 
 /** Node.js runs timers with a longer delay at once. */
 const longestDelayMs = 2 ** 31 - 1;
 
 /**
- * Waits for a promise, but rejects with the error of `late` at the deadline. The work behind it isn't stopped.
- * @param deadline by `performance.now()`
+ * Waits for a promise, but rejects with a new error at the deadline. The work behind the promise isn't stopped.
+ * @param deadline a time on the scale of `performance.now()`
  */
 export function byDeadline<T>(promise: Promise<T>, deadline: number, late: () => Error): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -24,28 +24,33 @@ const stderrStream = 2;
 export function createFramePartParser(options: FrameParserOptions = {}): (chunk: Buffer) => DockerFramePart[] {
   let header = Buffer.alloc(0);
   let dataBytesRead = 0;
+
+  /** @returns the number of bytes that it consumed */
+  const readHeader = (bytes: Buffer): number => {
+    const headerPart = bytes.subarray(0, headerBytes - header.length);
+    header = Buffer.concat([header, headerPart]);
+    if (header.length === headerBytes && !options.lenient) assertValidHeader(header);
+    return headerPart.length;
+  };
+  const readData = (bytes: Buffer): DockerFramePart => {
+    const missingBytes = header.readUInt32BE(4) - dataBytesRead;
+    const data = bytes.subarray(0, missingBytes);
+    const stream = header[0] === stderrStream ? 'stderr' : 'stdout';
+    const endsFrame = data.length === missingBytes;
+    dataBytesRead = endsFrame ? 0 : dataBytesRead + data.length;
+    if (endsFrame) header = Buffer.alloc(0);
+    return { stream, data, endsFrame };
+  };
+
   return (chunk) => {
     const parts: DockerFramePart[] = [];
     let offset = 0;
     while (offset < chunk.length) {
-      if (header.length < headerBytes) {
-        const headerPart = chunk.subarray(offset, offset + headerBytes - header.length);
-        header = Buffer.concat([header, headerPart]);
-        offset += headerPart.length;
-        if (header.length < headerBytes) break;
-        if (!options.lenient) assertValidHeader(header);
-      }
-      const missingBytes = header.readUInt32BE(4) - dataBytesRead;
-      const data = chunk.subarray(offset, offset + missingBytes);
-      const endsFrame = data.length === missingBytes;
-      const stream = header[0] === stderrStream ? 'stderr' : 'stdout';
-      if (data.length > 0 || endsFrame) parts.push({ stream, data, endsFrame });
-      offset += data.length;
-      dataBytesRead += data.length;
-      if (endsFrame) {
-        header = Buffer.alloc(0);
-        dataBytesRead = 0;
-      }
+      if (header.length < headerBytes) offset += readHeader(chunk.subarray(offset));
+      if (header.length < headerBytes) break;
+      const part = readData(chunk.subarray(offset));
+      offset += part.data.length;
+      if (part.data.length > 0 || part.endsFrame) parts.push(part);
     }
     return parts;
   };

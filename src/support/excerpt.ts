@@ -4,7 +4,7 @@ export interface TextPlace {
   column: number;
 }
 
-/** The position of an offset (in UTF-16 units). */
+/** Converts an offset in UTF-16 units to a line and a column. */
 export function placeOf(text: string, offset: number): TextPlace {
   const before = text.slice(0, offset).split('\n');
   return { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
@@ -13,7 +13,7 @@ export function placeOf(text: string, offset: number): TextPlace {
 const around = 2;
 const widest = 76;
 
-/** The numbered lines around a position, with a mark below the column; long lines are cut. */
+/** Formats the numbered lines around a position, with a caret below the column. Long lines are cut. */
 export function excerpt(text: string, { line, column }: TextPlace): string {
   const lines = text.split(/\r?\n/);
   const first = Math.max(1, line - around);

@@ -1,3 +1,5 @@
+// Shows a group of processes other content at some paths, such as /etc/hosts, by bind mounts in a private Linux mount
+// namespace. A shell started with `unshare` keeps the namespace alive, and commands join it with `nsenter`.
 import { execFile, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -15,14 +17,14 @@ export interface LaidFile {
 export interface FileView {
   /** A process in the view, for `enterView`. */
   readonly pid: number;
-  /** Repeats mounts that have gone: the system removes them when somebody replaces the file below. */
+  /** Restores missing mounts. The system removes a bind mount when somebody replaces the file that it covers. */
   renew(): void;
   close(): void;
 }
 
 /**
- * The script of the shell that holds the view: only it may mount there, not those who enter later. `-ef` checks whether
- * both paths are the same file.
+ * The script of the shell that keeps the view alive. Only this shell may mount there; processes that enter later may
+ * not. `-ef` checks whether both paths are the same file.
  */
 const script = `
 lay() {
@@ -62,12 +64,12 @@ function hold(files: readonly LaidFile[], path: string): Promise<FileView> {
   const rights = process.getuid?.() === 0 ? [] : asUser;
   const pairs = files.flatMap(({ source, target }) => [source, target]);
   const child = spawn('unshare', [...rights, ...mounts, '/bin/sh', '-s', ...pairs], {
-    // By its variables it is found when this process was killed while both were stopped.
+    // The inherited variables let the cleanup find this shell, should this process be killed while both are stopped.
     env: { ...process.env, PATH: path, LC_ALL: 'C' },
     stdio: ['pipe', 'pipe', 'pipe'],
   });
   const { stdin, stdout, stderr, pid } = child;
-  // It wasn't started, and at the limit on open files it has no streams either.
+  // The shell wasn't started. At the limit on open files, it has no streams either.
   if (pid === undefined) return new Promise((_, reject) => child.once('error', reject));
   stdin.on('error', () => {});
   stdin.write(script);
@@ -79,7 +81,7 @@ function hold(files: readonly LaidFile[], path: string): Promise<FileView> {
     child.once('error', reject);
     child.once('close', () => reject(new Error(errors.trim().split('\n')[0] || 'no reason was given')));
     stdout.once('data', () => {
-      // It must not keep this process running, and it ends with its input, however this process ends.
+      // The shell must not keep this process running. It exits when its input closes, however this process ends.
       child.unref();
       for (const stream of [stdin, stdout, stderr]) (stream as { unref?: () => void }).unref?.();
       resolve({ pid, renew: () => void stdin.write(layAll), close: () => void stdin.end() });
@@ -88,8 +90,8 @@ function hold(files: readonly LaidFile[], path: string): Promise<FileView> {
 }
 
 /**
- * The prefix that lets a command enter the view of a process; empty if that process has the same view as this one, or
- * has ended.
+ * Builds the prefix that makes a command run in the view of a process. The prefix is empty if that process has ended,
+ * or shares the view of this one.
  * @param directory the command's working directory, which entering a view would change
  */
 export function enterView(pid: number, directory: string): string[] {

@@ -35,7 +35,7 @@ export async function writeFileAtomic(path: string, content: string | Buffer, mo
   }
 }
 
-/** The same for programs that must not do anything else meanwhile. @param flush whether the content is synced to disk */
+/** Like `writeFileAtomic`, but synchronous. With `flush`, the content is synced to disk. */
 export function writeFileAtomicSync(path: string, content: string, { mode = 0o600, flush = false } = {}): void {
   const temporary = `${path}.${process.pid}.tmp`;
   try {
@@ -48,8 +48,8 @@ export function writeFileAtomicSync(path: string, content: string, { mode = 0o60
 }
 
 /**
- * Overwrites a public file in place, for those who have it mounted elsewhere. It is a single write, never shorter than
- * the old content, so that readers find whole lines; the rest is filled with empty ones.
+ * Overwrites a world-readable file in place, so that bind mounts of it show the new text. It uses a single write,
+ * padded with empty lines to the old length, so that readers always find whole lines.
  */
 export function overwriteText(path: string, text: string): void {
   const file = openSync(path, constants.O_WRONLY | constants.O_CREAT);
@@ -74,7 +74,7 @@ export function overwriteJson(path: string, json: string): void {
   writeFileSync(path, Buffer.concat([bytes, Buffer.alloc(Math.max(0, size - bytes.length), ' ')]), { flag: 'r+' });
 }
 
-/** Others may create and remove the same folders at the same time, but not forever. */
+/** Other processes may remove a parent folder while it is being created, so creating is retried this often. */
 const mostTries = 20;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Pauses between probes of a new task that doesn't answer yet: short at first, each a quarter longer than the last. So
- * its first answer is delayed by at most about a quarter of the time that it took to start.
+ * The first delay between probes of a new task that doesn't respond yet. Each further delay is a quarter longer, so a
+ * task is noticed at most about a quarter of its startup time late.
  */
 export const firstPauseMs = 50;
 

@@ -4,48 +4,68 @@ export type FlagValues = Record<string, string | true | false>;
 /** A flag is invalid; the program exits with it. */
 export class FlagError extends Error {}
 
+/** The known flags by their names in snake_case, with whether each takes a value. */
+type FlagKinds = Readonly<Record<string, 'value' | 'switch'>>;
+
+interface FlagOptions {
+  /** The prefix of the variables that stand for flags, such as `MESOS_`. */
+  prefix: string;
+  /** An unknown argument is an error, but an unknown variable is ignored. */
+  known: FlagKinds;
+  /** What a flag that is both a variable and an argument means: Marathon rejects it, and Mesos uses the argument. */
+  duplicates: 'refuse' | 'argument-wins';
+}
+
 /**
- * Parses flags like Mesos and Marathon: from variables with a prefix, then from arguments.
- * @param known names (snake_case) with whether each takes a value; an unknown argument is an error, an unknown variable
- *   isn't
- * @param duplicates what the same option in both places means: Marathon refuses it, Mesos uses the argument
+ * Parses flags as Mesos and Marathon do: first from variables with a prefix, then from arguments.
+ * @throws FlagError
  */
 export function parseFlags(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
-  options: {
-    prefix: string;
-    known: Readonly<Record<string, 'value' | 'switch'>>;
-    duplicates: 'refuse' | 'argument-wins';
-  },
+  options: FlagOptions,
 ): FlagValues {
-  const { prefix, known, duplicates } = options;
-  const values: FlagValues = {};
-  for (const [name, kind] of Object.entries(known)) {
-    const value = env[`${prefix}${name.toUpperCase()}`];
-    if (value === undefined) continue;
-    values[name] = kind === 'switch' ? !/^(false|0|no)$/i.test(value) : value;
-  }
+  const values = readFlagVariables(env, options);
   const fromEnvironment = new Set(Object.keys(values));
   for (let i = 0; i < argv.length; i++) {
-    const argument = argv[i]!;
-    const match = /^--([^=]+)(?:=(.*))?$/s.exec(argument);
-    if (!match?.[1]) throw new FlagError(`Unexpected argument '${argument}'`);
-    const negated = !(match[1] in known) && /^(no-|disable_)/.test(match[1]);
-    const name = negated ? match[1].replace(/^(no-|disable_)/, '') : match[1].replaceAll('-', '_');
-    const kind = known[name];
-    if (!kind) throw new FlagError(`Failed to load unknown flag '${match[1]}'`);
-    if (duplicates === 'refuse' && fromEnvironment.has(name))
+    const { name, kind, isNegated, inlineValue } = parseArgument(argv[i]!, options.known);
+    if (options.duplicates === 'refuse' && fromEnvironment.has(name))
       throw new FlagError(`The option '${name}' is given as a flag and by the environment`);
-    if (negated) values[name] = false;
-    else if (kind === 'switch') values[name] = match[2] === undefined ? true : !/^(false|0|no)$/i.test(match[2]);
+    if (isNegated) values[name] = false;
+    else if (kind === 'switch') values[name] = inlineValue === undefined || parseSwitch(inlineValue);
     else {
-      const value = match[2] ?? argv[++i];
+      const value = inlineValue ?? argv[++i];
       if (value === undefined) throw new FlagError(`The flag '--${name}' needs a value`);
       values[name] = value;
     }
   }
   return values;
+}
+
+function readFlagVariables(env: Readonly<Record<string, string>>, { prefix, known }: FlagOptions): FlagValues {
+  const values: FlagValues = {};
+  for (const [name, kind] of Object.entries(known)) {
+    const value = env[`${prefix}${name.toUpperCase()}`];
+    if (value !== undefined) values[name] = kind === 'switch' ? parseSwitch(value) : value;
+  }
+  return values;
+}
+
+/** Mesos turns a switch off with `--no-name`, and Marathon with `--disable_name`. */
+const negationPrefix = /^(no-|disable_)/;
+
+function parseArgument(argument: string, known: FlagKinds) {
+  const [, givenName, inlineValue] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
+  if (!givenName) throw new FlagError(`Unexpected argument '${argument}'`);
+  const isNegated = !(givenName in known) && negationPrefix.test(givenName);
+  const name = isNegated ? givenName.replace(negationPrefix, '') : givenName.replaceAll('-', '_');
+  const kind = known[name];
+  if (!kind) throw new FlagError(`Failed to load unknown flag '${givenName}'`);
+  return { name, kind, isNegated, inlineValue };
+}
+
+function parseSwitch(text: string): boolean {
+  return !/^(false|0|no)$/i.test(text);
 }
 
 const unitMs: Record<string, number> = {

@@ -1,13 +1,15 @@
+// Protects the HTTP servers on a developer's machine against web pages: cross-site request forgery, cross-site script
+// inclusion (JSONP) and DNS rebinding.
 import type { IncomingHttpHeaders } from 'node:http';
 
 /**
- * What web pages may do with a server on the user's machine. Any page can send it requests; those of pages that aren't
- * the server's own are refused if they could change or read something.
+ * What web pages may do with a server on the user's machine. Any page can send requests to it. Requests from pages that
+ * aren't the server's own are rejected if they could change or read something.
  */
 export interface PageRules {
   /** Host names in requests to this server, besides IP addresses and localhost. `domain` matches all names below it. */
   allowedHosts: { names: readonly string[]; domain?: string };
-  /** Origins (`http://host:port`) of other pages that may load answers as scripts. If absent, JSONP is disabled. */
+  /** Origins (`http://host:port`) of other pages that may load responses as scripts. If absent, JSONP is disabled. */
   jsonpPages?: readonly string[] | undefined;
 }
 
@@ -18,8 +20,8 @@ export interface BrowserRequest {
 }
 
 /**
- * Why a request is refused, or undefined if it isn't. Of the headers checked here, programs other than browsers only
- * send `Host`.
+ * Returns the reason to reject a request, or undefined if it is allowed. Of the headers checked here, programs other
+ * than browsers only send `Host`.
  */
 export function refuseForeign(request: BrowserRequest, rules: PageRules): string | undefined {
   const { headers, method } = request;
@@ -42,7 +44,7 @@ export function refuseForeign(request: BrowserRequest, rules: PageRules): string
   return 'Only pages of this cluster may load this as a part of theirs, and those that network.pages names in devcluster.yml';
 }
 
-/** Whether to wrap the answer in a function call, for `<script src="…?jsonp=function">`. */
+/** Whether to wrap the response in a function call, for `<script src="…?jsonp=function">`. */
 export function asksForJsonp({ method, query }: BrowserRequest, { jsonpPages }: Partial<PageRules>): boolean {
   return jsonpPages !== undefined && method === 'GET' && query.has('jsonp');
 }

@@ -12,7 +12,7 @@ interface ProxyCall {
 }
 
 /**
- * The options that make a request for the URL go through the proxy. For `https` they hold an open tunnel, which the
+ * Builds the options that send a request for the URL through the proxy. For `https` they hold an open tunnel, which the
  * request closes.
  * @param proxy an `http` URL, which may have a user and a password
  */
@@ -32,8 +32,12 @@ export async function routeThroughProxy(url: URL, proxy: URL, call: ProxyCall): 
 async function openTunnel(options: RequestOptions, { signal, timeoutMs: timeout }: ProxyCall): Promise<Socket> {
   const tunnel = request({ ...options, method: 'CONNECT', agent: false, signal, timeout }).end();
   // The request itself was never sent, so the error has the code of a host that can't be reached.
-  const failure = (message: string) => Object.assign(new Error(message), { code: 'EHOSTUNREACH' });
-  tunnel.once('timeout', () => tunnel.destroy(failure(`no answer from the proxy in ${timeout} ms`)));
+  const failure = (message: string, cause?: Error) =>
+    Object.assign(new Error(message, cause && { cause }), { code: 'EHOSTUNREACH' });
+  tunnel.once('timeout', () => {
+    const cause = Object.assign(new Error('CONNECT timed out'), { code: 'ETIMEDOUT' });
+    tunnel.destroy(failure(`no answer from the proxy in ${timeout} ms`, cause));
+  });
   const [{ statusCode = 0, statusMessage }, socket] = (await once(tunnel, 'connect')) as [IncomingMessage, Socket];
   if (statusCode >= 200 && statusCode < 300) return socket.setTimeout(0);
   socket.destroy();

@@ -1,3 +1,5 @@
+// The HTTP client that all of devcluster uses instead of `fetch`, with Unix sockets, forward proxies, custom agents,
+// and redirects to a leader.
 import {
   type Agent,
   type ClientRequest,
@@ -20,8 +22,8 @@ export interface HttpCall {
   /** A body of unknown length, instead of `body`. If it fails, so does the call. */
   stream?: Readable | undefined;
   /**
-   * After this many milliseconds without an answer, the call fails with the code ETIMEDOUT. The body has the same limit
-   * again, unless it is read as a stream.
+   * After this many milliseconds without a response, the call fails with the code ETIMEDOUT. The body has the same
+   * limit again, unless it is read as a stream.
    */
   timeoutMs?: number | undefined;
   signal?: AbortSignal | undefined;
@@ -30,15 +32,15 @@ export interface HttpCall {
   /** How many redirects to follow, repeating method and body (as Mesos' 307 expects). Default 0. */
   maxRedirects?: number | undefined;
   /**
-   * Asks the service that redirects for its leader's `host:port`. The leader also gets the call's credentials, see
-   * `keepsCredentials`.
+   * Fetches the `host:port` of the leader from a service that redirects. A redirect to that leader keeps the call's
+   * credentials, in addition to the cases of `keepsCredentials`.
    */
   findLeader?: (url: string, call: HttpCall) => Promise<string | undefined>;
   /** A unix socket to connect to instead of the URL's host. */
   socketPath?: string | undefined;
   /** false: accept any certificate. */
   verifyTls?: boolean | undefined;
-  /** Called for 1xx answers; the final answer may follow, but not after 101. */
+  /** Called for 1xx responses. The final response may follow, but not after 101. */
   onInformation?: ((status: number) => void) | undefined;
   /** Certificates to trust instead of the system's, as PEM. */
   ca?: string | undefined;
@@ -92,8 +94,8 @@ export async function httpCall(url: string, call: HttpCall = {}): Promise<HttpRe
 }
 
 /**
- * Aborts an answer with the code ETIMEDOUT if its body isn't read completely in time.
- * @returns a function to call when it was read
+ * Aborts a response with the code ETIMEDOUT if its body isn't read completely in time.
+ * @returns a function to call once the body has been read
  */
 export function limitBody(response: IncomingMessage, url: string, timeoutMs: number): () => void {
   const timer = setTimeout(() => response.destroy(timeout(url, timeoutMs)), timeoutMs);
@@ -158,8 +160,8 @@ export function keepsCredentials(location: string, from: string): boolean {
 }
 
 /**
- * The location of a response, if it is a redirect that is followed here. As in libcurl, any 3xx status redirects a GET.
- * Other requests are only repeated for the statuses that mean that the server hasn't processed them.
+ * Returns the target of a redirect that this client follows, or undefined. As in libcurl, any 3xx status redirects a
+ * GET. Other requests are only repeated for the statuses that mean that the server hasn't processed them.
  */
 export function redirection({ statusCode = 0, headers }: IncomingMessage, method = 'GET'): string | undefined {
   const isRedirect = method === 'GET' ? Math.floor(statusCode / 100) === 3 : [301, 302, 307, 308].includes(statusCode);
@@ -222,12 +224,17 @@ function exchange(url: string, call: HttpCall, route: RequestOptions): Promise<I
   });
 }
 
-/** The header's value by RFC 7617. */
+/** Whether a call failed because the server, or the proxy before it, didn't respond in time. */
+export function isHttpTimeout(error: unknown): boolean {
+  return systemCode(error) === 'ETIMEDOUT' || (error instanceof Error && systemCode(error.cause) === 'ETIMEDOUT');
+}
+
+/** Formats the value of an `Authorization` header. Source: RFC 7617. */
 export function basicAuthorization({ user, password }: Credentials): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }
 
-/** Missing in the types, but Node.js itself compares it. */
+/** An agent's `protocol` is missing from the type declarations, but Node.js compares it with the request's. */
 function protocolOf(agent: Agent): string | undefined {
   return (agent as { protocol?: string }).protocol;
 }

@@ -1,4 +1,7 @@
-/** The parts that HTTP proxies share. Headers are in Node.js' raw form, names and values in turn, to keep repeated ones. */
+/**
+ * What devcluster's reverse proxies share. Headers are in Node.js' raw form (names and values in turn), which keeps
+ * repeated ones.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline } from 'node:stream';
 import { hopByHop } from './http-client.ts';
@@ -10,7 +13,9 @@ export interface ProxyReply {
   location?: string;
 }
 
-/** Changes the values of headers, and removes those for which `change` returns undefined. It gets names in lowercase. */
+/**
+ * Changes the values of headers, and removes those for which `change` returns undefined. Names are passed in lowercase.
+ */
 export function mapHeaders(
   raw: readonly string[],
   change: (name: string, value: string) => string | undefined,
@@ -54,7 +59,10 @@ export function isRepeatable(request: IncomingMessage): boolean {
   return (method === 'GET' || method === 'HEAD' || method === 'OPTIONS') && !hasBody(request);
 }
 
-/** Passes an app's response on, no faster than the client reads it. If it breaks off, so does the client's. */
+/**
+ * Relays an app's response, no faster than the client reads it. If the app aborts, the client's response is aborted
+ * too.
+ */
 export function relayResponse(from: IncomingMessage, to: ServerResponse, headers: string[]): void {
   from.on('error', () => to.destroy());
   try {
@@ -64,18 +72,22 @@ export function relayResponse(from: IncomingMessage, to: ServerResponse, headers
     to.destroy();
     return;
   }
-  // The headers leave together with the body's start, unless that is yet to come, as in a stream of events.
+  // The headers are sent with the first chunk of the body. If no chunk is ready, as in an event stream, they are sent
+  // alone.
   process.nextTick(() => from.readableLength > 0 || from.readableDidRead || from.complete || to.flushHeaders());
   from.pipe(to);
 }
 
-/** The bytes of a request before its body. */
+/** Serializes the request line and the headers. */
 export function formatRequestHead(method: string, path: string, headers: readonly string[]): Buffer {
   const lines = headers.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`));
   return Buffer.from(`${method} ${path} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
 }
 
-/** Joins the connections of an upgrade, such as a WebSocket's. @param first what the app gets before the client's data */
+/**
+ * Joins the connections of an upgrade, such as a WebSocket's.
+ * @param first what the app gets before the client's data
+ */
 export function openTunnel(client: Duplex, upstream: Duplex, first: Buffer): void {
   upstream.write(first);
   pipeline(client, upstream, client, () => {

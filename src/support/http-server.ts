@@ -1,3 +1,4 @@
+// The HTTP server that all embedded servers build on: routing, authentication, JSONP, gzip and upgrades.
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
@@ -25,7 +26,7 @@ export interface HttpRequest {
   body(): Promise<Buffer>;
 }
 
-/** A complete answer. The default content type is text/plain for a string body, and JSON for an object. */
+/** A complete response. The default content type is text/plain for a string body, and JSON for an object. */
 export interface HttpAnswer {
   status: number;
   headers?: Record<string, string | string[]>;
@@ -40,15 +41,15 @@ export type HttpHandler = (
   response: ServerResponse,
 ) => HttpAnswer | typeof handled | Promise<HttpAnswer | typeof handled>;
 
-/** The first route with a matching method and pattern answers; named groups become `params`. */
+/** The first route with a matching method and pattern handles a request. Named groups become `params`. */
 export interface Route {
-  /** `*` matches any method; GET also answers HEAD. */
+  /** `*` matches any method, and GET also matches HEAD. */
   method: string;
   path: RegExp;
   handler: HttpHandler;
 }
 
-/** Thrown by handlers to answer with a status and a body. */
+/** Handlers throw this to respond with a status and a body. */
 export class HttpError extends Error {
   readonly answer: HttpAnswer;
 
@@ -61,22 +62,22 @@ export class HttpError extends Error {
 export interface HttpServerOptions {
   routes: readonly Route[];
   log: Logger;
-  /** Runs before the routes; if it returns an answer, that is sent. */
+  /** Runs before the routes. If it returns a response, the routes are skipped. */
   before?: (
     request: HttpRequest,
     response: ServerResponse,
   ) => HttpAnswer | typeof handled | undefined | Promise<HttpAnswer | typeof handled | undefined>;
   /**
-   * Takes over connections that request another protocol, such as WebSockets; without it, they are ordinary requests.
-   * An HttpError becomes the answer.
+   * Takes over connections that request another protocol, such as WebSockets; without it, they are ordinary requests. A
+   * thrown HttpError becomes the response.
    */
   upgrade?: (request: HttpRequest, socket: Duplex, head: Buffer) => Promise<void>;
-  /** Adds headers to every complete answer. */
+  /** Adds headers to every complete response. */
   headers?: (request: HttpRequest) => Record<string, string>;
-  /** Answers if no route has the path, or none of the path's routes has the method. */
+  /** These two respond if no route has the path, or if none of the path's routes has the method. */
   notFound?: (request: HttpRequest) => HttpAnswer;
   methodNotAllowed?: (request: HttpRequest, allowed: string[]) => HttpAnswer;
-  /** Converts an error of a handler to an answer, unless it is an `HttpError`. */
+  /** Converts an error of a handler to a response, unless it is an `HttpError`. */
   onError?: (error: unknown, request: HttpRequest) => HttpAnswer;
   /** Enables the protection against foreign web pages; servers on unix sockets don't need it. */
   allowedHosts?: PageRules['allowedHosts'];
@@ -88,7 +89,7 @@ export interface HttpServerOptions {
   openPaths?: RegExp;
   /** Larger bodies are refused with 413. Default 16 MiB. */
   maxBodyBytes?: number;
-  /** The minimum size of answers to gzip for clients that accept it. Default 1024; 0 never. */
+  /** The minimum size of responses to gzip for clients that accept it. The default is 1024; 0 disables gzip. */
   gzipFrom?: number;
   /** Enables TLS with this certificate. */
   tls?: ServerTls;
@@ -115,9 +116,8 @@ export interface HttpServer {
 }
 
 /**
- * Creates an HTTP server; all servers of the project use it. Malformed requests are answered with 400 and never throw.
- * A server on a developer's machine that starts programs is a target for web pages: requests of foreign ones are
- * refused with 403.
+ * Creates an HTTP server. Malformed requests get the status 400, and never throw. A server that starts programs on a
+ * developer's machine is a target for web pages, so cross-site requests get the status 403.
  */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const sockets = new Set<Socket>();
@@ -138,7 +138,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   if (options.upgrade)
     server.on('upgrade', (raw, socket, head) => {
       const credentials = options.basicAuth ?? network?.credentialsFor(raw.socket);
-      void answerUpgrade(options, credentials, raw, socket, head);
+      void answerUpgrade(options, credentials, { raw, socket, head });
     });
   server.on('clientError', (_error, socket) => {
     if ((socket as Socket).writable)
@@ -171,7 +171,7 @@ async function answerRequest(
   raw: IncomingMessage,
   response: ServerResponse,
 ) {
-  // An answer that isn't a script must not be run as one, whatever its content.
+  // Browsers must not run a response as a script unless its content type says so.
   if (options.allowedHosts) response.setHeader('X-Content-Type-Options', 'nosniff');
   const request = toRequest(raw, options.maxBodyBytes ?? 16 << 20);
   let answer: HttpAnswer | typeof handled;
@@ -199,9 +199,7 @@ async function answerRequest(
 async function answerUpgrade(
   options: HttpServerOptions,
   credentials: HttpServerOptions['basicAuth'],
-  raw: IncomingMessage,
-  socket: Duplex,
-  head: Buffer,
+  { raw, socket, head }: { raw: IncomingMessage; socket: Duplex; head: Buffer },
 ) {
   socket.on('error', () => {});
   const request = toRequest(raw, 0);

@@ -1,7 +1,10 @@
 /** How many of a task's last lines may hold its error: Node.js follows one with its stack and all of its fields. */
 export const consideredLines = 40;
 
-/** The most informative line: after the reason, programs often print a stack trace or their version. */
+/**
+ * Finds the line of a task's output that most likely states its error. That is often not the last line, since programs
+ * go on to print a stack trace or their version.
+ */
 export function informativeLine(lines: readonly string[]): string | undefined {
   return (
     lines.findLast((line) => /^\S*(error|exception|fatal|panic)\b/i.test(line)) ??
@@ -10,7 +13,9 @@ export function informativeLine(lines: readonly string[]): string | undefined {
   );
 }
 
-/** The last `count` lines, preceded by the most informative one and `…` if that is further up. */
+/**
+ * Returns the last `count` lines. If the line with the error is further up, it comes first, followed by `…` for a gap.
+ */
 export function excerptOf(lines: readonly string[], count: number): string[] {
   const last = lines.slice(-count);
   const informative = informativeLine(lines.slice(-consideredLines));

@@ -9,10 +9,10 @@ export interface JsonFault {
 const deepestJson = 500;
 export const jsonTooDeep = `it is nested deeper than ${deepestJson} levels`;
 
-/** Copied with a definition from a web page or a chat. */
+/** The message for a Markdown code fence, which users copy along with a definition from a web page or a chat. */
 export const codeFence = 'remove the code fence (```), here and at the end';
 
-/** The mark of a merge that git left to the user; only of interest in a text with a syntax error. */
+/** Finds the marker of an unresolved git conflict. Call it only for a text that has a syntax error. */
 export function mergeConflict(text: string): JsonFault | undefined {
   const mark = /^(?:<{7}|\|{7}|={7}|>{7})(?=\s|$)/m.exec(text);
   return mark ? { offset: mark.index, what: 'this is an unresolved merge conflict' } : undefined;
@@ -36,7 +36,7 @@ export function jsonFault(text: string): JsonFault | undefined {
   const found = () => {
     if (at >= text.length) return 'the end of the text';
     const char = String.fromCodePoint(text.codePointAt(at)!);
-    // Such as a no-break space, which looks like the right one.
+    // Invisible characters are named by their code point, since a no-break space looks like an ordinary one.
     return /[\p{C}\p{Z}]/u.test(char)
       ? `the character U+${char.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}`
       : `'${char}'`;
@@ -46,20 +46,21 @@ export function jsonFault(text: string): JsonFault | undefined {
   const wrongQuote = () => {
     if (/^['`\u2018\u2019\u201c-\u201e]/.test(text.slice(at, at + 1))) fail(`write " instead of ${text[at]}`);
   };
+  const skipEscape = () => {
+    if (!/^\\(["\\/bfnrt]|u[0-9a-fA-F]{4})/.test(text.slice(at, at + 6))) fail('a string contains an unknown escape');
+    at += text[at + 1] === 'u' ? 6 : 2;
+  };
   const string = () => {
     const begun = at++;
-    for (;;) {
+    while (text[at] !== '"') {
       const char = text[at];
       if (char === undefined || char === '\n')
         fail('a string has no closing " on its line; a new line in it is written \\n', begun);
-      else if (char === '"') return void at++;
       else if (char < ' ') fail('a string contains a control character');
-      else if (char === '\\') {
-        if (!/^\\(["\\/bfnrt]|u[0-9a-fA-F]{4})/.test(text.slice(at, at + 6)))
-          fail('a string contains an unknown escape');
-        at += text[at + 1] === 'u' ? 6 : 2;
-      } else at++;
+      else if (char === '\\') skipEscape();
+      else at++;
     }
+    at++;
   };
   /** Parses members up to the closing bracket, each by `member`. */
   const members = (close: string, member: () => void) => {

@@ -1,6 +1,6 @@
 import { valueOr } from './errors.ts';
 
-/** The values of a stream with one JSON document per line; invalid lines are skipped. */
+/** Parses a stream with one JSON document per line. Invalid lines are skipped. */
 export async function* jsonLines<T>(source: AsyncIterable<Buffer | string>): AsyncGenerator<T> {
   let rest = '';
   const decoder = new TextDecoder();

@@ -1,3 +1,5 @@
+// A process-wide registry of the cluster's servers, for clients such as the command line. HTTP and TCP clients look a
+// server up here to add its credentials, and to send its peer key (see `PeerKeys`) first.
 import { Agent } from 'node:http';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import type { Credentials } from './credentials.ts';
@@ -7,26 +9,28 @@ export interface KnownServer {
   /** Added to calls that have no credentials of their own. */
   credentials?: Credentials | undefined;
   /**
-   * The server's key, with which it accepts a connection at once instead of looking up who made it; undefined if it has
-   * none. `closed`: the server has stopped, so another program may listen in its place, and must not get calls.
+   * Returns the peer key, with which the server accepts a connection at once instead of looking up who made it;
+   * undefined if it has none. `closed` means that the server has stopped: another program may have its port, and must
+   * not get calls.
    */
   key(): Buffer | 'closed' | undefined;
 }
 
 const knownServers = new Map<string, KnownServer>();
 
-/** Applies to all later calls of this process to the server (`host:port`). */
+/** Registers a server (`host:port`) for all later calls of this process. */
 export function knowServer(host: string, server: KnownServer): void {
   knownServers.set(host, server);
 }
 
+/** Looks up a registered server by its `host:port`. */
 export function knownServer(host: string): KnownServer | undefined {
   return knownServers.get(host);
 }
 
 /** Opens a TCP connection, and sends the server's key first if it is known. */
 export function connectToServer(options: TcpNetConnectOpts): Socket {
-  // The key first: if reading it throws, there must be no socket whose errors nobody handles.
+  // The key is read first: if that throws, no socket is left whose errors nobody handles.
   const key = knownServers.get(`${options.host}:${options.port}`)?.key();
   const socket = connect(options);
   if (key && key !== 'closed') socket.write(key);
@@ -38,7 +42,7 @@ export const knownServersAgent = new Agent({ keepAlive: true, timeout: 5000 });
 (knownServersAgent as unknown as { createConnection: typeof connectToServer }).createConnection = connectToServer;
 
 /**
- * How long ago a connection may have been used to be used again; devcluster's servers close idle ones after 75 s, others
+ * A connection that has been idle for longer isn't reused. devcluster's servers close idle ones after 75 s, others
  * sooner.
  */
 const mostIdleMs = 20_000;

@@ -1,6 +1,6 @@
 import type { Clock } from './clock.ts';
 
-/** How long a job waits for its turn, and the error if it takes longer. */
+/** How long a job may wait in the queue, and the error if it would wait longer. */
 interface Patience {
   clock: Pick<Clock, 'after'>;
   ms: number;
@@ -10,7 +10,7 @@ interface Patience {
 /** Runs a job when it is its turn. By default it waits without a limit. */
 export type Limiter = <T>(job: () => Promise<T>, patience?: Patience) => Promise<T>;
 
-/** Runs at most `width` jobs at a time, in order. */
+/** Creates a limiter that runs at most `concurrency` jobs at a time, in order. */
 export function createLimiter(width: number): Limiter {
   const waiting = new Set<() => void>();
   let running = 0;

@@ -2,7 +2,7 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { valueOr } from './errors.ts';
 
-/** As many as Linux follows in one path. */
+/** Linux follows at most this many symbolic links in one path. */
 const mostLinks = 40;
 
 /** Whether an absolute path is a folder or lies below it. */

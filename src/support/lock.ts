@@ -1,3 +1,4 @@
+// A mutex between the processes of one user, built as a queue of Unix sockets in a folder.
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, renameSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
@@ -20,7 +21,7 @@ export interface LockOptions {
 }
 
 const defaultPatienceMs = 60_000;
-/** How long a holder may take to identify itself; one that is stopped doesn't answer. */
+/** How long a holder may take to identify itself. A suspended process never does. */
 const greetingMs = 1000;
 const mostTries = 100;
 
@@ -58,9 +59,9 @@ interface Ticket {
 }
 
 /**
- * Two processes can't both believe that they are first. Of two tickets, the owner of the higher one sees the lower,
- * unless that was created after it had looked; but then the owner of the lower one sees the higher, and takes a new
- * ticket.
+ * Joins the queue for a lock with the next number. Two processes can't both believe that they are first: the owner of
+ * the higher ticket sees the lower one, unless the lower one was created after it had looked. In that case the owner of
+ * the lower ticket sees the higher one, and draws again.
  */
 async function drawTicket(folder: string, name: string, { holder = '', signal }: LockOptions): Promise<Ticket> {
   const lock = createHash('sha256').update(name).digest('hex').slice(0, 12);
@@ -118,7 +119,10 @@ async function listen(folder: string, name: string, greeting: string): Promise<{
 /** The errors of a connection to a process that has ended. */
 const endings = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE'];
 
-/** @returns undefined if the ticket's owner has released it or ended, else who it is */
+/**
+ * Waits until the owner of a ticket has released it or has ended.
+ * @returns undefined in that case, or a description of the owner if the timeout ends first
+ */
 function untilGone(folder: string, ticket: string, options: LockOptions): Promise<string | undefined> {
   const { patienceMs = defaultPatienceMs, signal } = options;
   return new Promise((resolve, reject) => {
@@ -132,7 +136,7 @@ function untilGone(folder: string, ticket: string, options: LockOptions): Promis
       end();
     };
     const gone = () => {
-      // Its owner may have been killed. Nobody else can have a ticket with that name.
+      // An owner that was killed leaves its ticket behind. Removing it is safe, since ticket names are unique.
       rmSync(join(folder, ticket), { force: true });
       settle(() => resolve(undefined));
     };
@@ -164,8 +168,8 @@ function held(name: string, holder: string): DevclusterError {
 }
 
 /**
- * A unix socket's address has only some 100 bytes. On Linux, any folder has a short path through an open file
- * descriptor; elsewhere it gets one by a link.
+ * Calls `use` with a short path for a socket in the folder, since the address of a Unix socket has only about 100
+ * bytes. On Linux, the path leads through an open file descriptor; elsewhere, through a symbolic link.
  * @param use must resolve the address before it returns, as `listen` and `connect` do
  */
 function withAddress<T>(folder: string, name: string, use: (path: string) => T): T {

@@ -40,10 +40,15 @@ function formatFields(fields: LogFields | undefined): string {
   let text = '';
   for (const [key, value] of Object.entries(fields)) {
     if (value === undefined) continue;
-    const shown = value instanceof Error ? value.message : typeof value === 'string' ? value : JSON.stringify(value);
+    const shown = formatValue(value);
     text += ` ${key}=${/[\s"=]/.test(shown ?? '') ? JSON.stringify(shown) : shown}`;
   }
   return text;
+}
+
+function formatValue(value: unknown): string | undefined {
+  if (value instanceof Error) return value.message;
+  return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 function oneLine(text: string): string {

@@ -1,4 +1,4 @@
-/** The known word that a mistyped or abbreviated one most likely means, or undefined. */
+/** Finds the known word that a mistyped or abbreviated one most likely means, for "did you mean" hints. */
 export function nearest(word: string, known: Iterable<string>): string | undefined {
   const wanted = word.toLowerCase();
   const [longer, ...others] = [...known].filter((each) => each.toLowerCase().startsWith(wanted));

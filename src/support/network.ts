@@ -1,3 +1,5 @@
+// The network layer of the embedded servers. It simulates partitions for outgoing connections, and checks for incoming
+// ones that they come from a server of the cluster or from an admitted user.
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent } from 'node:http';
@@ -15,8 +17,8 @@ export type Admission = (local: Endpoint, remote: Endpoint) => Promise<boolean>;
 
 /**
  * Lets the servers of one cluster recognise each other at once, since looking up a connection's owner takes
- * milliseconds: each connection between them begins with the key of the server that it goes to. The server's own code
- * never sees these bytes.
+ * milliseconds. Each server has a random key, and its peers send that key as the first bytes of a connection. The
+ * server's own code never sees these bytes.
  */
 export interface PeerKeys {
   /** Stores the key of a server that listens. @throws system errors */
@@ -32,9 +34,9 @@ export interface PeerKeys {
 }
 
 /**
- * All outgoing and incoming connections of an embedded server go through this.
- * Outgoing ones start here so that a node can be cut off from its peers: a partition forbids both sides to connect to
- * each other, and closes existing connections. Clients on the laptop aren't peers.
+ * All outgoing and incoming connections of an embedded server go through this, so that a node can be cut off from its
+ * peers. A partition forbids both sides to connect to each other, and closes existing connections. Clients on the host
+ * machine aren't peers.
  */
 export interface Network {
   /** The node's own address, if it has one. */
@@ -139,17 +141,17 @@ export function createNetwork(
 }
 
 /**
- * A new key for each start: while our server wasn't listening, another program may have received the last one. No
- * protocol here begins with its first byte, so the start of other data can't be mistaken for a key.
+ * Creates a new key for each start, since another program may have received the last one while the server wasn't
+ * listening. None of the servers' protocols begins with the byte 0xff, so other data can't be mistaken for a key.
  */
 function createKey(): Buffer {
   return Buffer.concat([Buffer.of(0xff), randomBytes(32)]);
 }
 
 /**
- * Limits the number of connections that wait to be admitted, which anybody can open: when there are too many, the
+ * Limits the number of connections that wait to be admitted, since anybody can open them. When there are too many, the
  * oldest is closed.
- * @param most more than clients normally open at once, but fewer than a process may have open files
+ * @param limit more than clients normally open at once, but fewer than a process may have open files
  */
 export function createWaitingRoom(most: number): {
   enter(socket: Pick<Socket, 'resetAndDestroy'>): void;
@@ -169,10 +171,10 @@ export function createWaitingRoom(most: number): {
   };
 }
 
-/** Shared by all servers, since open files are limited per process. */
+/** All servers share this queue, since open files are limited per process. */
 const waitingRoom = createWaitingRoom(8000);
 
-/** Checks connections before the server's own listeners get them. */
+/** Checks each connection for the peer key, or else with `admit`, before the server's own listeners get it. */
 function guard(
   server: Server,
   key: Buffer | undefined,
@@ -202,7 +204,8 @@ function guard(
     const admitted = known || (!socket.destroyed && (await ask()));
     waiting.delete(socket);
     waitingRoom.leave(socket);
-    // After an ordinary close it would stay in the system's table for a minute, which is read for each new client.
+    // Reset the connection: after an ordinary close it would stay for a minute in the system's table of sockets, which
+    // is read for each new client.
     if (!admitted || !server.listening) socket.resetAndDestroy();
     if (socket.destroyed) return;
     for (const listener of listeners) listener.call(server, socket);
@@ -222,12 +225,13 @@ function isConnected(socket: Socket): boolean {
   return handle?.getpeername({}) === 0;
 }
 
-/** After this silence in milliseconds, the owner is looked up anyway, so that others can't stay connected. */
+/** If a client sends nothing for this long, its owner is looked up anyway, so that other users can't stay connected. */
 const silenceMs = 1000;
 
 /**
- * Waits for the first data, which the client sends in all protocols here, and removes the key if it begins with it.
- * Other data is left for the next reader; the socket is paused.
+ * Waits for the first data (in all of the servers' protocols, the client speaks first), and consumes the key if the
+ * data begins with it. Other data is left for the next reader, and the socket is paused.
+ * @returns whether the client has sent the key
  */
 function takeKey(socket: Socket, key: Buffer, ask: () => Promise<boolean>): Promise<boolean> {
   return new Promise((resolve) => {
@@ -242,7 +246,8 @@ function takeKey(socket: Socket, key: Buffer, ask: () => Promise<boolean>): Prom
     };
     const hear = (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
-      // Compared as a whole: if the answer depended on how much of it is right, the key could be guessed byte by byte.
+      // The key is compared as a whole: if the reaction depended on how much of it is right, it could be guessed byte
+      // by byte.
       if (received[0] !== key[0]) settle(false);
       else if (received.length >= key.length) settle(timingSafeEqual(received.subarray(0, key.length), key));
     };
@@ -253,15 +258,15 @@ function takeKey(socket: Socket, key: Buffer, ask: () => Promise<boolean>): Prom
 }
 
 /**
- * A socket that fails with the error without connecting. It fails two ticks later: an HTTP agent adds its error
- * listener to a new socket one tick after it got it, and an unhandled error would end the process.
+ * Creates a socket that fails with the error without connecting. It fails two ticks later, because an HTTP agent adds
+ * its error listener one tick after it gets a socket, and an unhandled error would end the process.
  */
 function connectToNobody(error: Error): Socket {
   const lookup: LookupFunction = (_host, _options, done) => process.nextTick(done, error, '');
   return connect({ port: 1, host: 'cut-off.invalid', lookup });
 }
 
-/** An error with the system's wording. */
+/** Creates an error with the code and the wording of a failed `connect`. */
 export function failure(code: 'EHOSTUNREACH' | 'ECONNREFUSED', destination: string): Error {
   return Object.assign(new Error(`connect ${code} ${destination}`), { code });
 }

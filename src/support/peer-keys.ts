@@ -1,3 +1,5 @@
+// Stores the key of each listening server in a file named `host:port`, where the cluster's other processes read it.
+// `PeerKeys` explains what the keys are for.
 import { existsSync, mkdirSync, truncateSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -24,7 +26,7 @@ export function createPeerKeys(folder: string): PeerKeys {
     },
     close(port, host) {
       try {
-        // In place, which needs neither space nor an inode.
+        // Truncating needs neither free space nor a free inode.
         truncateSync(fileOf(port, host));
       } catch {
         // The folder was removed with the cluster, or no file can be opened. The next start replaces the key.

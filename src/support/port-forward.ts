@@ -23,7 +23,7 @@ export interface ForwardOptions {
 /** Listening on a port has failed. */
 export class ForwardError extends Error {}
 
-/** As many connections may wait as the system permits, so that a burst of them isn't refused. */
+/** The backlog is as large as the system permits, so that a burst of connections isn't refused. */
 const backlog = 4096;
 /**
  * The sizes of the buffer for what the target sends: small until a read fills it. It is reused for a connection's life,
@@ -36,8 +36,8 @@ const udpIdleMs = 60_000;
 const mostUdpPeers = 1024;
 
 /**
- * Listens on a port and forwards connections to another one, so that neither side notices: half-closed connections, resets
- * and refusals are passed on too.
+ * Listens on a port and forwards connections to another one, so that neither side notices: half-closed connections,
+ * resets and refusals are passed on too.
  * @returns a function that stops listening and closes all connections
  * @throws ForwardError
  */
@@ -92,12 +92,15 @@ export function joinSockets(client: Socket, upstream: Socket): void {
       // After an orderly end, the other side ends by itself.
       if (!socket.readableEnded || !socket.writableFinished) other.destroy();
     });
-    // So a client learns that nobody listens at the target.
+    // Passing on the reset tells a client that nobody listens at the target.
     socket.on('error', () => other.resetAndDestroy());
   }
 }
 
-/** Writes what a socket reads to `receiver`. @param resume resumes that socket, which pauses while `receiver` is full */
+/**
+ * Builds the `onread` option that writes what a socket reads to `receiver`.
+ * @param resume resumes that socket, which pauses while `receiver` is full
+ */
 export function readInto(receiver: Socket, resume: () => void): OnReadOpts {
   let buffer = Buffer.allocUnsafeSlow(bufferBytes.small);
   let waiting = false;
@@ -145,14 +148,14 @@ async function openUdp({ at, to }: PortForward, { clock }: ForwardOptions): Prom
       peer.touch();
       server.send(data, from.port, from.address, () => {});
     });
-    // A target that does not listen answers so; datagrams get lost anyway.
+    // A target that doesn't listen causes an error here. It is ignored, since UDP may lose datagrams anyway.
     socket.on('error', () => {});
     peers.set(key, peer);
     return peer;
   };
 
   server.on('message', (data, from) => {
-    // Answering a datagram from port 0 would throw.
+    // Replying to a datagram from port 0 would throw.
     if (from.port === 0) return;
     const peer = peerOf(from);
     peer.touch();

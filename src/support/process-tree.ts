@@ -1,4 +1,7 @@
+// Finds all processes that belong to a task or a node, even those that have left their parent. Such processes are
+// recognised by a tag: the value of an environment variable that they inherited.
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { groupBy } from './group-by.ts';
 import { type ProcessIdentity, type ProcessStat, parseStat } from './process.ts';
 import { lsof, ps, readTable, tableArguments } from './ps.ts';
 
@@ -14,10 +17,10 @@ export interface TaggedProcess extends ProcessStat {
 export type KnownTags = Map<number, { startTime: string; tag: string | undefined }>;
 
 /**
- * All running processes (without zombies), with the value of `variable` (of several: the first it has) if it can be
- * read: not for processes of other users, nor for those that wipe their environment. These can be found by their group,
- * session and parents.
- * @param known halves the cost of repeated calls; it is updated
+ * Lists all running processes except zombies. Each is tagged with the value of `variable`, or of the first of several
+ * variables that it has. Processes of other users, and those that wipe their environment, have no tag, but can be found
+ * by their group, session and parents.
+ * @param known a cache that halves the cost of repeated calls; it is updated
  */
 export async function listProcesses(
   variable: string | readonly string[],
@@ -86,11 +89,14 @@ function readTag(pid: string, needles: readonly Buffer[]): string | undefined {
   return undefined;
 }
 
-/** Without /proc: two runs of ps; the second shows environments after the commands (macOS, own processes only). */
+/**
+ * Lists processes without /proc, by two runs of ps. The second prints the environment after each command, which macOS
+ * only does for the user's own processes.
+ */
 async function listByPs(variables: readonly string[], known: KnownTags): Promise<TaggedProcess[]> {
   const [plain, wide] = await Promise.all([
     ps(tableArguments),
-    // In the caller's locale: in C's, ps would escape the letters of paths that aren't English.
+    // This run uses the caller's locale, since in the C locale ps would escape non-ASCII letters in paths.
     ps(['-axEwwo', 'pid=,command='], {}),
   ]);
   const processes = readPs(plain, wide, variables);
@@ -98,7 +104,7 @@ async function listByPs(variables: readonly string[], known: KnownTags): Promise
   return processes;
 }
 
-/** Parses what both runs print. @internal */
+/** Parses the output of both runs of ps. @internal */
 export function readPs(plain: string, wide: string, variables: readonly string[]): TaggedProcess[] {
   const tags = new Map<number, string>();
   const patterns = variables.map((name) => new RegExp(`\\s${name}=(.*?)(?=\\s[A-Za-z_][A-Za-z0-9_]*=|$)`));
@@ -108,7 +114,7 @@ export function readPs(plain: string, wide: string, variables: readonly string[]
   }
   return readTable(plain).map((entry) => {
     const tag = tags.get(entry.pid);
-    // Nobody records these, so both start times are in UTC.
+    // These entries are never stored, so `startTime` can be in UTC as well.
     return { ...entry, session: -1, startTime: entry.utc, ...(tag === undefined ? {} : { tag }) };
   });
 }
@@ -132,7 +138,7 @@ async function tagDaemons(processes: readonly TaggedProcess[], known: KnownTags)
   for (const pid of left) known.delete(pid);
 }
 
-/** The folders with processes' `stdout` and `stderr`, from what lsof prints. @internal */
+/** Parses the output of lsof into the folder of each process's `stdout` or `stderr` file. @internal */
 export function readOutputFolders(text: string): Map<number, string> {
   const folders = new Map<number, string>();
   let pid = 0;
@@ -144,7 +150,7 @@ export function readOutputFolders(text: string): Map<number, string> {
   return folders;
 }
 
-/** A leader of a group or session of its own; one that has ended may have left others there. */
+/** The leader of a process group or session. Members may remain after the leader has ended. */
 export interface Leader extends ProcessIdentity {
   /** Milliseconds since 1970. */
   endedAt?: number;
@@ -153,40 +159,42 @@ export interface Leader extends ProcessIdentity {
 /** The processes from which to search. */
 export interface TreeRoots {
   leaders?: readonly Leader[];
-  /** Accepts tags. */
+  /** Selects processes by their tag. */
   tagged?: (tag: string) => boolean;
 }
 
 /**
- * The processes in `table` that belong to the roots: the leaders, all of their groups and sessions, the tagged ones,
- * and every descendant of these. If another process has a leader's pid by now, it is skipped with its group. So is a
- * group that is younger than the leader's known end: it has that pid from another process, which has also ended.
+ * Finds the processes in `table` that belong to the roots: the leaders, the members of their groups and sessions, the
+ * tagged processes, and all descendants of these.
  */
 export function membersOf<P extends TaggedProcess>(table: readonly P[], roots: TreeRoots): P[] {
-  const byPid = new Map(table.map((entry) => [entry.pid, entry]));
-  const groups = new Set<number>();
-  for (const leader of roots.leaders ?? []) {
-    const now = byPid.get(leader.pid);
-    if (now && (now.utc ?? now.startTime) !== (leader.utc ?? leader.startTime)) continue;
-    const { pid, endedAt } = leader;
-    const isOld = ({ group, utc }: P) => group === pid && Date.parse(`${utc} UTC`) <= (endedAt ?? 0);
-    if (endedAt === undefined || table.some(isOld)) groups.add(pid);
-  }
-  const members = new Set<P>();
-  const children = new Map<number, P[]>();
-  for (const entry of table) {
-    const siblings = children.get(entry.parent);
-    if (siblings) siblings.push(entry);
-    else children.set(entry.parent, [entry]);
-    if (
-      groups.has(entry.pid) ||
-      groups.has(entry.group) ||
-      groups.has(entry.session) ||
-      (entry.tag !== undefined && roots.tagged?.(entry.tag))
-    )
-      members.add(entry);
-  }
+  const leaderPids = findLeaderPids(table, roots.leaders ?? []);
+  const belongsToRoots = ({ pid, group, session, tag }: P) =>
+    leaderPids.has(pid) ||
+    leaderPids.has(group) ||
+    leaderPids.has(session) ||
+    (tag !== undefined && roots.tagged?.(tag));
+  const members = new Set(table.filter(belongsToRoots));
+  const children = groupBy(table, ({ parent }) => parent);
   // Iterating over a Set includes elements that are added on the way, so this ends when there are no new descendants.
   for (const member of members) for (const child of children.get(member.pid) ?? []) members.add(child);
   return [...members];
+}
+
+/**
+ * Finds the pids of the leaders, except those that the system has reused. A pid was reused if another process has it
+ * now, or if all members of its group started after the leader's known end.
+ */
+function findLeaderPids(table: readonly TaggedProcess[], leaders: readonly Leader[]): Set<number> {
+  const byPid = new Map(table.map((entry) => [entry.pid, entry]));
+  const pids = new Set<number>();
+  for (const leader of leaders) {
+    const { pid, endedAt } = leader;
+    const current = byPid.get(pid);
+    if (current && (current.utc ?? current.startTime) !== (leader.utc ?? leader.startTime)) continue;
+    const startedBeforeEnd = ({ group, utc }: TaggedProcess) =>
+      group === pid && Date.parse(`${utc} UTC`) <= (endedAt ?? 0);
+    if (endedAt === undefined || table.some(startedBeforeEnd)) pids.add(pid);
+  }
+  return pids;
 }

@@ -1,3 +1,5 @@
+// Identifies, inspects and signals single processes, safely against the reuse of pids. Linux has /proc for this; other
+// systems run ps.
 import { existsSync, readFileSync } from 'node:fs';
 import { systemCode, valueOr } from './errors.ts';
 import { isOutOfFiles } from './open-files.ts';
@@ -16,8 +18,8 @@ export interface ProcessIdentity {
 }
 
 /**
- * The identity of a running process, or undefined. A zombie counts as ended. At the limit on open files, its start time
- * is empty.
+ * Returns the identity of a running process, or undefined. A zombie counts as ended. At the limit on open files, the
+ * start time is empty.
  */
 export function identify(pid: number): ProcessIdentity | undefined {
   if (process.platform === 'linux') {
@@ -39,8 +41,9 @@ export function isAlive(identity: ProcessIdentity): boolean {
 }
 
 /**
- * The letter that ps shows for its state, such as T when it is stopped; undefined if it has ended.
- * @param mostAgeMs where this takes a run of ps, the answer may be that old
+ * Reads the letter that ps shows for a process's state, such as T for stopped. Returns undefined if the process has
+ * ended.
+ * @param maxAgeMs on systems where this runs ps, a cached result of this age is accepted
  */
 export function stateOf(identity: ProcessIdentity, mostAgeMs = 0): string | undefined {
   if (process.platform === 'linux') return stateInProc(identity);
@@ -55,7 +58,7 @@ export function stateOf(identity: ProcessIdentity, mostAgeMs = 0): string | unde
   return isSame(seen) ? seen?.state : undefined;
 }
 
-/** What `stateInProc` last read about each process. */
+/** The last state that was read for each process. It is used while no file can be opened. */
 const lastStates = new WeakMap<ProcessIdentity, string | undefined>();
 
 function stateInProc(identity: ProcessIdentity): string | undefined {
@@ -64,7 +67,10 @@ function stateInProc(identity: ProcessIdentity): string | undefined {
   return lastStates.get(identity);
 }
 
-/** `unreadable`: a process has the pid, but this one can't open any file, so it mustn't conclude that it has ended. */
+/**
+ * Returns `unreadable` if the pid exists, but the caller can't open any file, and so mustn't conclude that the process
+ * has ended.
+ */
 function statIfRunning(pid: number): ProcessStat | 'unreadable' | undefined {
   const path = `/proc/${pid}/stat`;
   try {
@@ -75,7 +81,9 @@ function statIfRunning(pid: number): ProcessStat | 'unreadable' | undefined {
   }
 }
 
-/** The last answer of ps, which all questions in one turn of the event loop share. */
+/**
+ * The last output of ps, which all calls in one turn of the event loop share. `earlier` means that this turn is over.
+ */
 let listed: { processes: ReadonlyMap<number, ListedProcess>; at: number; earlier: boolean } | undefined;
 
 function list(): void {

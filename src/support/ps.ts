@@ -1,3 +1,4 @@
+// Runs ps and lsof, for systems without /proc, such as macOS.
 import { execFile, execFileSync } from 'node:child_process';
 
 /** Changes to the caller's environment; undefined removes a variable. */
@@ -9,10 +10,10 @@ export type Variables = Readonly<Record<string, string | undefined>>;
  */
 const steady: Variables = { TZ: 'UTC0', LC_ALL: 'C' };
 
-/** The same for the shells of tasks, whose PATH may be without /bin. */
+/** The command with the same variables for the shells of tasks, whose PATH may lack /bin. */
 export const steadyPs = 'TZ=UTC0 LC_ALL=C /bin/ps';
 
-/** The arguments for `readTable`. */
+/** The arguments of ps whose output `parsePsTable` reads. */
 export const tableArguments = ['-axo', 'pid=,ppid=,pgid=,stat=,lstart='];
 
 export interface ListedProcess {
@@ -24,7 +25,7 @@ export interface ListedProcess {
   utc: string;
 }
 
-/** The running processes that ps has listed, without zombies. */
+/** Parses the processes that ps has listed, and leaves out zombies. */
 export function readTable(text: string): ListedProcess[] {
   return text.split('\n').flatMap((line) => {
     const match = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S)\S*\s+(.*\S)/.exec(line);
@@ -39,7 +40,7 @@ export function readTable(text: string): ListedProcess[] {
   });
 }
 
-/** What ps prints; empty if there is no such process. */
+/** Runs ps and returns its output, which is empty if there is no such process. */
 export function psSync(args: readonly string[], variables = steady): string {
   try {
     return execFileSync('ps', args, {
@@ -61,12 +62,12 @@ export function ps(args: readonly string[], variables = steady): Promise<string>
   });
 }
 
-/** What lsof prints about the standard output and error of processes; empty if it fails, or for none. */
+/** Runs lsof for the stdout and stderr of processes. The output is empty if lsof fails, or if no pids are given. */
 export function lsof(pids: readonly number[]): Promise<string> {
   if (pids.length === 0) return Promise.resolve('');
   return new Promise((resolve) => {
     const args = ['-nPw', '-a', '-d', '1,2', '-p', pids.join(), '-F', 'n'];
-    // It also fails if one of them has ended, but still prints the others.
+    // lsof also fails if one of the processes has ended, but still prints the others.
     execFile('lsof', args, { maxBuffer: 64 << 20, timeout: 5_000 }, (_error, stdout) => resolve(stdout));
   });
 }

@@ -14,8 +14,8 @@ export function seededRandom(seed: string): () => number {
 }
 
 /**
- * A separate generator for an unpredictable number of choices, such as those of reconnecting; it draws from `random`
- * only once.
+ * Derives a separate generator, and draws from `random` only once. Use it for an unpredictable number of draws, as in
+ * reconnecting, so that the rest of the sequence stays repeatable.
  */
 export function forkRandom(random: () => number): () => number {
   return seededRandom(String(random()));

@@ -1,8 +1,12 @@
+// Removes secrets from logs and JSON documents before they are shown, stored or shared.
 import { userInfoPatterns } from './uri-credentials.ts';
 
 const removed = '(removed)';
 
-/** Parts of names that mark a value as secret; shorter ones are parts of other words too. */
+/**
+ * Parts of names that mark a value as secret. The short ones also occur inside other words, so their neighbours are
+ * checked.
+ */
 const secretWord =
   'password|passwd|passphrase|secret|token|credential|cookie|(?:pass|(?<=[a-z_])(?<!old)pwd|(?<![a-z])auth)(?![a-z])|(?:api|access|private|encryption|signing|master|license)[_-]?key';
 const secretName = new RegExp(`${secretWord}|authorization`, 'i');
@@ -43,7 +47,8 @@ function expression(source: string): RegExp {
 }
 
 /**
- * Values that may also be parts of something harmless aren't removed elsewhere: short ones, plain words and numbers.
+ * Whether a secret is distinctive enough to be removed wherever it appears. Short values, plain words and numbers may
+ * also be parts of something harmless.
  */
 const isDistinctive = (value: string) => value.length >= 8 && !/^(?:[a-z]+|[A-Z]+|[\d.:]+)$/.test(value);
 
@@ -54,8 +59,9 @@ export interface Redacted<T> {
 }
 
 /**
- * Copies of documents and texts without secrets: known ones; values whose name marks them as secret; and those in
- * typical places of commands, addresses and headers. A secret that is found in one of them is removed from all.
+ * Copies documents and texts without their secrets: the known ones, values whose name marks them as secret, and values
+ * in the typical positions of commands, addresses and headers. A secret that is found in one document is removed from
+ * all.
  * @param known secrets; those with less than four characters are ignored, since they are parts of everything
  */
 export function redact<T>(contents: readonly T[], known: readonly string[]): Redacted<T>[] {

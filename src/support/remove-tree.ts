@@ -29,7 +29,10 @@ const removal = String.raw`rm -rf -- "$@" 2>/dev/null && exit
 find "$@" -type d \( ! -perm -500 -exec chmod u+rwx {} \; -o ! -perm -200 -exec chmod u+w {} + \) 2>/dev/null
 exec rm -rf -- "$@"`;
 
-/** The command that does what `removeTree` does, for another process or another machine. @param paths absolute */
+/**
+ * Builds a command that does what `removeTree` does, for another process or another machine. The paths must be
+ * absolute.
+ */
 export function removeTreeCommand(paths: readonly string[]): [string, ...string[]] {
   return ['sh', '-c', removal, 'rm', ...paths];
 }

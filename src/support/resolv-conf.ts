@@ -1,4 +1,4 @@
-/** What follows `nameserver` in the lines of a resolv.conf, without comments. Source: resolv.conf(5). */
+/** Parses the addresses of the `nameserver` lines in a resolv.conf. Source: resolv.conf(5). */
 export function nameserversIn(resolvConf: string): string[] {
   return [...resolvConf.matchAll(/^[ \t]*nameserver[ \t]+([^\s#;]+)/gm)].map((match) => match[1]!);
 }

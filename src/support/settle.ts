@@ -22,11 +22,11 @@ export function withResolvers<T = void>(): Resolvers<T> {
   return { promise, ...resolvers };
 }
 
-/** Wakes those who wait. If nobody does, the next `wait` returns at once. */
+/** An event for one waiter. `set` wakes the waiter; if nobody waits, the next `wait` returns at once. */
 export interface AutoResetEvent {
   set(): void;
   reset(): void;
-  /** Resolves when it is set, or after that time, and resets it. @returns whether it was set */
+  /** Resolves when the event is set, or after `withinMs`, and resets the event. @returns whether it was set */
   wait(withinMs?: number): Promise<boolean>;
 }
 

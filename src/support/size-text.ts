@@ -1,4 +1,4 @@
-/** `12 kB`, `1.5 MB`, `4.3 GB`, in multiples of 1024 like the sizes in the configuration. */
+/** Formats a size as `12 kB`, `1.5 MB` or `4.3 GB`, in multiples of 1024 like the sizes in the configuration. */
 export function sizeText(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let [value, unit] = [bytes, 0];

@@ -1,17 +1,21 @@
+// Reads files that the user names, such as configurations and definitions, including pipes and standard input.
 import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 
-/** What Marathon takes in one request, and far more than anybody writes by hand. */
+/** This limit is what Marathon accepts in one request, and far more than anybody writes by hand. */
 const largestBytes = 16 << 20;
 const tooLarge = () => new Error(`it is larger than ${largestBytes >> 20} MB`);
 
 const standardInput = '/dev/stdin';
 
-/** Pipes that the shell has opened, as in `--config <(command)`; a named one may never have a writer. */
+/**
+ * Matches pipes that the shell has opened, as in `--config <(command)`. Named pipes are excluded, since they may never
+ * get a writer.
+ */
 const openPipe = /^\/(?:dev\/(?:fd\/|stdin$)|proc\/self\/fd\/)/;
 
-/** What pipes held: they can be read only once, but some commands need a file several times. */
+/** Caches the content of pipes, which can be read only once, although some commands need a file several times. */
 const pipes = new Map<string, Promise<Buffer>>();
 
 /** The absolute path of a file that the user named; `-` is standard input. */
@@ -25,15 +29,18 @@ export function isOpenPipe(path: string): boolean {
 }
 
 /**
- * The text of a file as editors save it: in UTF-8, or in UTF-16 with a byte order mark, as on Windows. All of its lines
- * end with `\n`.
+ * Reads a text file as editors save it: in UTF-8, or in UTF-16 with a byte order mark, as on Windows. Line endings
+ * become LF.
  * @throws Error that says what the file is instead, in words that follow its name and a colon; the system's errors
  */
 export async function readTextFile(path: string): Promise<string> {
   return decodeText(await readPlainFile(path));
 }
 
-/** The content of a regular file; reading others could block forever. @throws Error as in `readTextFile` */
+/**
+ * Reads a regular file, or a pipe that the shell has opened. Reading other files could block forever.
+ * @throws Error as in `readTextFile`
+ */
 export async function readPlainFile(path: string): Promise<Buffer> {
   if (isOpenPipe(path)) {
     const read = pipes.get(path) ?? readPipe(path === standardInput ? process.stdin : createReadStream(path));

@@ -6,6 +6,7 @@ export type { InParts };
 /** How long the work may block everything else in this process, in milliseconds. */
 export const turnMs = 5;
 
+/** Runs interruptible work to its end without yielding to the event loop. */
 export function atOnce<T>(work: InParts<T>): T {
   for (;;) {
     const part = work.next();
@@ -14,8 +15,8 @@ export function atOnce<T>(work: InParts<T>): T {
 }
 
 /**
- * Runs long work, with turns of the event loop for everything else in between: a server that doesn't answer a ping for
- * a second counts as dead. What follows the work starts in a turn of its own.
+ * Runs long work in time slices, and yields to the event loop in between, since a server that doesn't respond to a ping
+ * for a second counts as dead. After work of several slices, the caller continues in a new turn.
  */
 export async function inTurns<T>(work: InParts<T>): Promise<T> {
   let since = performance.now();

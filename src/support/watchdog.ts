@@ -1,3 +1,4 @@
+// Timeouts for peers that tolerate event-loop lag: time in which this process couldn't run isn't held against a peer.
 import { lateMs } from './attentive-clock.ts';
 import type { Cancel, Clock } from './clock.ts';
 
@@ -12,8 +13,8 @@ export interface Watchdog {
 }
 
 /**
- * Calls `onSilence` once when `heard` wasn't called for `ms` plus the clock's patience. Time in which this process
- * itself wasn't running doesn't count: the peer's messages are still to be read, so the limit is extended.
+ * Calls `onSilence` once when no message was recorded for `ms` plus the clock's lag allowance. Time in which this
+ * process itself wasn't running doesn't count, since the peer's messages may still be waiting to be read.
  */
 export function createWatchdog(clock: Clock, ms: number, onSilence: () => void): Watchdog {
   let lastHeard = clock.monotonic();
@@ -42,8 +43,8 @@ export function createWatchdog(clock: Clock, ms: number, onSilence: () => void):
 }
 
 /**
- * Calls `fn` once after `ms` plus the clock's patience; if it would run late, waits again for `graceMs` first, so that
- * pending messages are read.
+ * Calls `fn` once after `ms` plus the clock's lag allowance. If the timer fires late, it waits for at least `graceMs`
+ * more, so that pending messages are read first.
  */
 export function patientTimer(clock: Clock, ms: number, graceMs: number, fn: () => void): Cancel {
   const started = clock.monotonic();

@@ -1,17 +1,19 @@
+// Keeps the file system watchers for one root path up to date as folders and symbolic links come and go. `watchFiles`
+// debounces the events and is the interface for other code.
 import { type Dirent, type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { messageOf, systemCode, valueOr } from './errors.ts';
 import { isWithin, resolveLinks } from './links.ts';
 
 /**
- * A watched file, or a folder with everything in it. Only folders take a watch of the system, however many files they
- * have. Paths begin with `root`, also behind symbolic links.
+ * A watched file, or a folder with everything in it. Each folder uses one watcher of the system, however many files it
+ * has. All paths begin with `root`, even those behind symbolic links.
  */
 export interface WatchedTree extends TreeOptions {
-  folders: Map<string, { real: string; names: Set<string> }>;
+  folders: Map<string, { realPath: string; names: Set<string> }>;
   /** Real paths of the folders, so that each is watched once. */
   seen: Set<string>;
-  /** By the path that they are for. */
+  /** The open watchers, by the path for which they were opened. */
   watchers: Map<string, FSWatcher[]>;
 }
 
@@ -19,7 +21,7 @@ export interface TreeOptions {
   root: string;
   /** A folder to leave out. */
   ignored: string;
-  /** Something has happened to that path; `refresh` tells what. */
+  /** Called when something has happened to a path. `refreshPath` finds the affected files. */
   onEvent(path: string): void;
   warn(text: string): void;
 }
@@ -32,10 +34,12 @@ const isSkipped = (name: string) => name.startsWith('.') || name === 'node_modul
 /** A link may lead to a whole disk. */
 const mostFilesBehindLink = 100_000;
 
-/** What a pass over folders has found. Links wait until the end, so that folders are known by their real paths. */
+/** What a scan of folders has found. Links are followed last, so that folders are first seen under their real paths. */
 interface Scan {
   files: string[];
   links: string[];
+  /** No more folders are read once the scan has this many files. */
+  maxFiles: number;
 }
 
 /** @returns the tree, and the files in it */
@@ -44,15 +48,18 @@ export function watchTree(options: TreeOptions): { tree: WatchedTree; files: str
   return { tree, files: refresh(tree, tree.root) };
 }
 
-/** Looks at a path again. @returns the files that were or are there; none for one that has come and gone */
+/**
+ * Scans a path again, and updates its watchers.
+ * @returns the files that were or are there; none for a file that has come and gone
+ */
 export function refresh(tree: WatchedTree, path: string): string[] {
   const parent = tree.folders.get(dirname(path));
   if (!parent && path !== tree.root) return [];
-  const scan: Scan = { files: [], links: [] };
+  const scan: Scan = { files: [], links: [], maxFiles: Number.POSITIVE_INFINITY };
   const before = !parent || parent.names.delete(basename(path)) ? forget(tree, path) : [];
   const stats = valueOr(() => lstatSync(path), undefined);
   if (!parent) follow(tree, path, scan);
-  else if (stats) addEntry(tree, path, stats, scan, Number.POSITIVE_INFINITY);
+  else if (stats) addEntry(tree, path, stats, scan);
   for (const link of scan.links) follow(tree, link, scan);
   // A folder that is still there, or was, is only reported by its files.
   return [...new Set([...before, ...scan.files])].filter((file) => !tree.folders.has(file));
@@ -65,35 +72,34 @@ export function forget(tree: WatchedTree, path: string): string[] {
   const folder = tree.folders.get(path);
   if (!folder) return [path];
   tree.folders.delete(path);
-  tree.seen.delete(folder.real);
+  tree.seen.delete(folder.realPath);
   return [...folder.names].flatMap((name) => forget(tree, join(path, name)));
 }
 
-/** @param most no more folders are read when the scan has this many files */
-function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: Scan, most: number): void {
+function addEntry(tree: WatchedTree, path: string, type: Dirent | Stats, scan: Scan): void {
   const parent = tree.folders.get(dirname(path));
   if (!parent || path === tree.ignored) return;
   const name = basename(path);
   parent.names.add(name);
   if (type.isSymbolicLink()) scan.links.push(path);
-  else if (type.isDirectory()) addFolder(tree, path, join(parent.real, name), scan, most);
+  else if (type.isDirectory()) addFolder(tree, path, join(parent.realPath, name), scan);
   else scan.files.push(path);
 }
 
-function addFolder(tree: WatchedTree, path: string, real: string, scan: Scan, most: number): void {
-  if (scan.files.length >= most) return;
-  tree.folders.set(path, { real, names: new Set() });
-  tree.seen.add(real);
-  if (!watchesRecursively()) watchFolder(tree, path, real);
+function addFolder(tree: WatchedTree, path: string, realPath: string, scan: Scan): void {
+  if (scan.files.length >= scan.maxFiles) return;
+  tree.folders.set(path, { realPath, names: new Set() });
+  tree.seen.add(realPath);
+  if (!watchesRecursively()) watchFolder(tree, path, realPath);
   // A folder that can't be read has nothing that could be run.
-  for (const entry of valueOr(() => readdirSync(real, { withFileTypes: true }), []))
-    if (!isSkipped(entry.name)) addEntry(tree, `${path}/${entry.name}`, entry, scan, most);
+  for (const entry of valueOr(() => readdirSync(realPath, { withFileTypes: true }), []))
+    if (!isSkipped(entry.name)) addEntry(tree, `${path}/${entry.name}`, entry, scan);
 }
 
 /** Watches what the root or a link leads to, and each link on the way, since it may be pointed elsewhere. */
 function follow(tree: WatchedTree, path: string, scan: Scan): void {
   const parent = tree.folders.get(dirname(path));
-  const { links, end } = resolveLinks(parent ? join(parent.real, basename(path)) : path);
+  const { links, end } = resolveLinks(parent ? join(parent.realPath, basename(path)) : path);
   const isFolder = valueOr(() => statSync(path).isDirectory(), false);
   const isNew = isFolder && !tree.seen.has(end);
   if (!isNew) scan.files.push(path);
@@ -104,37 +110,51 @@ function follow(tree: WatchedTree, path: string, scan: Scan): void {
   }
   // Editors replace files, which would end a watch of the file itself.
   for (const each of new Set([...links, end]))
-    open(tree, path, dirname(each), false, (name) => name === basename(each) && tree.onEvent(path));
+    open(
+      tree,
+      path,
+      { folder: dirname(each), recursive: false },
+      (name) => name === basename(each) && tree.onEvent(path),
+    );
   if (!isNew) return;
-  const most = parent ? scan.files.length + mostFilesBehindLink : Number.POSITIVE_INFINITY;
+  const maxFiles = parent ? scan.files.length + mostFilesBehindLink : Number.POSITIVE_INFINITY;
   if (watchesRecursively()) watchFolder(tree, path, end);
-  addFolder(tree, path, end, scan, most);
-  if (scan.files.length >= most)
+  // The copy shares the scan's lists, and has a limit of its own.
+  addFolder(tree, path, end, { ...scan, maxFiles });
+  if (scan.files.length >= maxFiles)
     tree.warn(`The link ${path} is followed for only ${mostFilesBehindLink} files, so some changes are missed`);
 }
 
-/** Why a link isn't followed. @param way the links on the way, and its end */
+/**
+ * Returns the reason not to follow a link, if there is one.
+ * @param way the links on the way, followed by the final target
+ */
 function obstacleOf(tree: WatchedTree, way: readonly string[], isNewFolder: boolean): string | undefined {
   const end = way.at(-1) ?? '/';
   if (way.some((path) => /^\/(proc|sys|dev(?!\/shm))\//.test(`${path}/`))) return 'it leads to a file of the system';
   if (isWithin(tree.ignored, end)) return "it leads into the clusters' state";
-  const top = tree.folders.get(tree.root)?.real ?? tree.root;
+  const top = tree.folders.get(tree.root)?.realPath ?? tree.root;
   return isNewFolder && isWithin(end, top) ? 'it leads to a folder above the watched one' : undefined;
 }
 
 /** macOS watches a folder with all that is in it as one. */
 const watchesRecursively = () => process.platform === 'darwin';
 
-function watchFolder(tree: WatchedTree, path: string, real: string): void {
-  open(tree, path, real, watchesRecursively(), (name) => {
+function watchFolder(tree: WatchedTree, path: string, realPath: string): void {
+  open(tree, path, { folder: realPath, recursive: watchesRecursively() }, (name) => {
     if (!name.split('/').some(isSkipped)) tree.onEvent(join(path, name));
   });
 }
 
-function open(tree: WatchedTree, path: string, folder: string, recursive: boolean, on: (name: string) => void): void {
+function open(
+  tree: WatchedTree,
+  path: string,
+  { folder, recursive }: { folder: string; recursive: boolean },
+  on: (name: string) => void,
+): void {
   const onError = (error: unknown) => {
     const code = systemCode(error) ?? '';
-    // The message's end names the folder, and all further ones would fail alike.
+    // The folder's name is cut from the message, so that the same failure for further folders gives only one warning.
     if (['EMFILE', 'ENFILE', 'ENOSPC'].includes(code))
       tree.warn(`Not everything is watched, so some changes will be missed: ${messageOf(error).split(', watch ')[0]}`);
   };

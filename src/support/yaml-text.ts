@@ -2,13 +2,16 @@ import { Document, isMap, isScalar, isSeq, Scalar, type ScalarTag, type Tags, vi
 import { stringifyString, stringTag } from 'yaml/util';
 
 interface YamlOptions {
-  /** Each stands before the key or item at its path, or else before the document. */
+  /** Each comment is written before the key or item at its path, or else before the document. */
   readonly comments?: readonly { readonly text: string; readonly at: readonly (string | number)[] }[];
   /** Keys of lists whose items take one line each, unless they have text of several lines. */
   readonly oneLineItemsOf?: readonly string[];
 }
 
-/** YAML in which every string means the same to readers of versions 1.1 and 1.2, such as Ansible, kubectl and Compose. */
+/**
+ * Writes YAML in which every string means the same to readers of versions 1.1 and 1.2, such as Ansible, kubectl and
+ * Compose.
+ */
 export function toYaml(value: unknown, { comments = [], oneLineItemsOf = [] }: YamlOptions = {}): string {
   const customTags = (tags: Tags) => tags.map((tag) => (tag === stringTag ? portableString : tag));
   const document = new Document(value, { compat: 'yaml-1.1', aliasDuplicateObjects: false, customTags });
@@ -41,7 +44,7 @@ const numberLike = /^[-+]?(0[box][-+]?[\da-f]*|[\d:]*\.?\d*(e[-+]?\d+)?)$/i;
 /** Dates, markers of documents, and the value and merge keys of version 1.1. */
 const special = /^(\d{4}-\d\d?-\d|---|\.\.\.|=$|<<$)/;
 
-/** How to write text without quotes, if all readers agree on that. */
+/** Chooses a style without quotes, or returns undefined if some reader would then misread the text. */
 function styleOf(text: string, isKey: boolean, inFlow: boolean): Scalar.Type | undefined {
   if (escaped(text) !== text) return undefined;
   if (text.includes('\n')) return isKey || inFlow || /^\s| \n| $|\n\n$/.test(text) ? undefined : Scalar.BLOCK_LITERAL;
@@ -60,7 +63,7 @@ const portableString: ScalarTag = {
   },
 };
 
-/** The key, or the item of a list, before which a comment about that place can stand. */
+/** Finds the key or list item to which a comment about that path can be attached. */
 function commentable(
   document: Document,
   at: readonly (string | number)[],
@@ -77,7 +80,7 @@ function commentable(
 
 const longestLine = 110;
 
-/** Lines of a comment; each begins with a space. */
+/** Wraps a comment into lines, each of which begins with a space. */
 function wrapped(text: string): string[] {
   const lines = [''];
   for (const word of text.split(/\s+/).map(escaped)) {

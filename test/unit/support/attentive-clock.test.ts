@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createAttentiveClock } from '../../../src/support/attentive-clock.ts';
 import { createManualClock } from '../../support/manual-clock.ts';
 
-describe('an attentive clock', () => {
+describe('a lag-aware clock', () => {
   function setUp() {
     const machine = createManualClock();
     const told: string[] = [];
@@ -16,13 +16,13 @@ describe('an attentive clock', () => {
     return { machine, clock, told, load };
   }
 
-  it('has no additional patience while its timers run on time', () => {
+  it('extends no timeout while its timers run on time', () => {
     const { machine, clock } = setUp();
     machine.advance(60_000);
     expect([clock.patience(), clock.lostMs()]).toEqual([0, 0]);
   });
 
-  it('has more patience after it had to wait itself, for a minute', () => {
+  it('extends timeouts for a minute after its own timers were late', () => {
     const { machine, clock } = setUp();
     machine.sleep(1100);
     machine.advance(1000);
@@ -36,7 +36,7 @@ describe('an attentive clock', () => {
     expect([clock.patience(), clock.lostMs()]).toEqual([0, 0]);
   });
 
-  it('has more patience on a busy machine, even if it was lucky itself', () => {
+  it('extends timeouts on a busy machine, even if its own timers were on time', () => {
     const { machine, clock, load } = setUp();
     load.perCore = 11;
     expect([clock.patience(), clock.lostMs()]).toEqual([900, 0]);
@@ -60,7 +60,7 @@ describe('an attentive clock', () => {
     expect([clock.patience(), clock.lostMs(), told]).toEqual([0, 0, []]);
   });
 
-  it('reports an overload once, and the next one again', () => {
+  it('reports each period of overload once', () => {
     const { machine, told } = setUp();
     for (let i = 0; i < 10; i++) machine.sleep(1100);
     expect(told).toEqual(['the machine is overloaded: this node could not run for 2.0 s in the last minute']);

@@ -28,7 +28,7 @@ it.each([
 });
 
 it.each(['the certificate is in the mail\n', one.replaceAll('CERTIFICATE', 'PRIVATE KEY'), one.slice(0, 500)])(
-  'anything else is none',
+  'rejects a file without a certificate',
   async (text) => {
     const file = join(folder, 'notes');
     await writeFile(file, text);

@@ -38,7 +38,7 @@ describe.skipIf(noFileViews)('a view of the file system', () => {
     view.close();
   });
 
-  it('can be renewed when the file below was replaced', async () => {
+  it('can be mounted again after the covered file was replaced', async () => {
     const view = await open();
     await writeFile(join(folder, 'new'), 'new');
     await rename(join(folder, 'new'), join(folder, 'public'));

@@ -38,7 +38,7 @@ it.each(['linux', 'darwin'])('files that are saved in a folder are reported, but
 });
 
 it.each(['#marathon.json#', 'src/#main.c#', 'main.c~', 'main.c.swp', 'main.c___jb_tmp___'])(
-  "an editor's %s is no save",
+  "ignores an editor's temporary file %s",
   async (name) => {
     watch('app');
     write(`app/${name}`);
@@ -47,7 +47,7 @@ it.each(['#marathon.json#', 'src/#main.c#', 'main.c~', 'main.c.swp', 'main.c___j
   },
 );
 
-it('nor is a file that has come and gone', async () => {
+it('ignores a file that was created and removed at once', async () => {
   watch('app');
   write('app/4913');
   rmSync(at('app/4913'));
@@ -69,7 +69,7 @@ it('folders may be added, replaced and removed', async () => {
   expect(await saved()).toEqual(['app/new/deep/b']);
 });
 
-it('a link to a file is saved when the file is written or replaced', async () => {
+it('reports a link when its target file is written or replaced', async () => {
   write('envs/dev.yml');
   symlinkSync('envs/dev.yml', at('marathon.yml'));
   watch('marathon.yml');
@@ -82,7 +82,7 @@ it('a link to a file is saved when the file is written or replaced', async () =>
   }
 });
 
-it('a link on the way may be pointed elsewhere', async () => {
+it('follows a link in the path after it was pointed elsewhere', async () => {
   for (const name of ['dev', 'test']) write(`${name}/app.yml`);
   symlinkSync('dev', at('current'));
   symlinkSync('current/app.yml', at('marathon.yml'));
@@ -94,7 +94,7 @@ it('a link on the way may be pointed elsewhere', async () => {
   expect(await saved()).toEqual(['marathon.yml']);
 });
 
-it('links in a folder are followed, also circular and broken ones, and are no save themselves', async () => {
+it('follows links in a folder, even circular and broken ones, without reporting the links as changes', async () => {
   write('shared/deep/a');
   symlinkSync('../shared', at('app/lib'));
   symlinkSync('..', at('shared/deep/again'));
@@ -108,7 +108,7 @@ it('links in a folder are followed, also circular and broken ones, and are no sa
   expect(warnings).toEqual([]);
 });
 
-it('a link that is not followed is named', () => {
+it('warns about a link that it does not follow', () => {
   symlinkSync('..', at('app/up'));
   watch('app');
   expect(warnings).toEqual([expect.stringContaining(`The link ${at('app/up')} is not followed`)]);

@@ -62,7 +62,7 @@ describe('the HTTP server', () => {
     expect([head.status, head.headers['content-length'], head.body.length]).toEqual([200, '4', 0]);
   });
 
-  it('turns what handlers throw into answers', async () => {
+  it('turns errors of handlers into responses', async () => {
     const url = await start({
       routes: [
         { method: 'GET', path: /^\/known$/, handler: () => Promise.reject(new HttpError(409, { message: 'locked' })) },
@@ -74,7 +74,7 @@ describe('the HTTP server', () => {
     expect((await httpCall(`${url}/unknown`)).status).toBe(500);
   });
 
-  it('gzips large answers for those who accept it', async () => {
+  it('gzips large responses for clients that accept it', async () => {
     const text = 'x'.repeat(5000);
     const url = await start({
       routes: [{ method: 'GET', path: /^\/$/, handler: () => ({ status: 200, body: text }) }],
@@ -85,7 +85,7 @@ describe('the HTTP server', () => {
     expect((await httpCall(url)).body.toString()).toBe(text);
   });
 
-  it('refuses bodies over the limit and goes on', async () => {
+  it('rejects a body over the limit, and keeps serving', async () => {
     const url = await start({
       maxBodyBytes: 10,
       routes: [

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { excerpt, placeOf } from '../../../src/support/excerpt.ts';
 import { jsonFault } from '../../../src/support/json-fault.ts';
 
-describe('a fault in JSON', () => {
-  it('is found exactly where the engine finds one', () => {
+describe('a syntax error in JSON', () => {
+  it('is found in exactly the texts that JSON.parse rejects', () => {
     const agrees = (text: string) => {
       let valid = true;
       try {
@@ -51,7 +51,7 @@ describe('a fault in JSON', () => {
   });
 });
 
-describe('an excerpt', () => {
+describe('a code frame', () => {
   it('shows the lines around a position', () => {
     expect(excerpt('one\ntwo\nthree\nfour\nfive', { line: 3, column: 4 })).toBe(
       ['  1 | one', '  2 | two', '> 3 | three', '    |    ^', '  4 | four', '  5 | five'].join('\n'),

@@ -23,7 +23,7 @@ afterEach(async () => {
 const locked = <T>(work: () => Promise<T>, options?: LockOptions, name = 'it') =>
   withLock(join(home, 'state/locks'), name, work, options);
 
-it('is also for folders whose paths are too long for a socket, without /proc', async () => {
+it('locks work without /proc in a folder whose path is too long for a socket', async () => {
   asMac();
   const folder = join(home, 'long'.repeat(30));
   const order: string[] = [];
@@ -96,7 +96,7 @@ describe('a lock', () => {
     expect(await locked(() => locked(async () => 1, {}, 'another'))).toBe(1);
   });
 
-  it('is refused at once without patience, naming the holder', async () => {
+  it('fails at once with a timeout of 0, and names the holder', async () => {
     await locked(
       async () => {
         await expect(locked(async () => {}, { patienceMs: 0 })).rejects.toMatchObject({

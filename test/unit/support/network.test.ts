@@ -155,7 +155,7 @@ describe('a server with restricted access', () => {
       expect(seen).toEqual([]);
     });
 
-    it('accepts it in pieces', async () => {
+    it('accepts a key that arrives in several chunks', async () => {
       const { seen, port } = await listen(strangers, keys);
       const socket = connect({ port, host: '127.0.0.1', noDelay: true });
       for (const byte of [...key, 0x21]) {
@@ -166,7 +166,7 @@ describe('a server with restricted access', () => {
       expect(seen).toEqual(['!']);
     });
 
-    it.each(['nothing', 'ruok', 'a wrong key'])('looks up who says %s', async (what) => {
+    it.each(['nothing', 'ruok', 'a wrong key'])('looks up the owner of a connection that sends %s', async (what) => {
       const { seen, port } = await listen(strangers, keys);
       const socket = connect(port, '127.0.0.1');
       if (what !== 'nothing') socket.write(what === 'ruok' ? what : Buffer.from(key).fill(0, 1));
@@ -248,7 +248,7 @@ describe("a server whose key can't be stored", () => {
   });
 });
 
-describe('a full waiting room', () => {
+describe('a full admission queue', () => {
   it('closes the oldest connection, but none that was admitted', () => {
     const closed: number[] = [];
     const client = (id: number) => ({ resetAndDestroy: () => closed.push(id) as never });

@@ -39,12 +39,12 @@ describe('the group of a leader that has ended', () => {
   const members = (endedAt: string, table = [left]) =>
     membersOf(table, { leaders: [{ pid: 612, startTime: 'x', utc: 'x', endedAt: Date.parse(endedAt) }] });
 
-  it('is found by what was there before that end', () => {
+  it('is found if one of its members started before the leader ended', () => {
     const later = { ...left, pid: 700, utc: 'Wed Dec  2 08:20:00 2026' };
     expect(members('2026-12-02T08:10:00Z', [left, later])).toEqual([left, later]);
   });
 
-  it("isn't a later one with the same pid", () => {
+  it("isn't confused with a later group that has the same pid", () => {
     expect(members('2026-12-02T08:00:00Z')).toEqual([]);
     expect(members('2026-12-02T08:10:00Z', [left, { ...left, pid: 612 }])).toEqual([]);
   });

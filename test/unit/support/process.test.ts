@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { identify, isAlive, parseStat, signalPid, signalProcess } from '../../../src/support/process.ts';
 
 describe('process identities', () => {
-  it('knows a living process and notices its end', async () => {
+  it('recognises a running process, and notices its end', async () => {
     const child = spawn('sleep', ['100']);
     const identity = identify(child.pid!);
     expect(identity?.pid).toBe(child.pid);

@@ -49,7 +49,7 @@ describe('a watchdog', () => {
     expect(silences).toHaveLength(1);
   });
 
-  it('is more patient on a busy machine', () => {
+  it('waits longer on a busy machine', () => {
     const { clock, silences } = watch(1000);
     clock.overload(1500);
     clock.advance(1200);
@@ -60,7 +60,7 @@ describe('a watchdog', () => {
     expect(silences).toEqual([3000]);
   });
 
-  it('is silent after it was closed', () => {
+  it('reports nothing after it was closed', () => {
     const { clock, watchdog, silences } = watch(1000);
     watchdog.close();
     clock.advance(5000);
@@ -68,7 +68,7 @@ describe('a watchdog', () => {
   });
 });
 
-describe('a patient timer', () => {
+describe('a lag-aware timer', () => {
   it('runs on time, or after another wait if it would be late', () => {
     const clock = createManualClock();
     const runs: number[] = [];
