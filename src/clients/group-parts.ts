@@ -1,7 +1,7 @@
 import { canonical } from '../protocols/marathon/definition/path-id.ts';
 import type { GroupInfo } from '../protocols/marathon/types.ts';
 
-/** Of an app or a group. */
+/** The definition of an app or a group. */
 type Definition = { id: string } & Record<string, unknown>;
 
 /** A group's definition, split into requests that never name apps together with an existing group. */
@@ -42,7 +42,7 @@ export function groupInParts(definition: Definition, now: GroupInfo): GroupInPar
         now?.groups?.find((each) => each.id === childId),
       );
     });
-    // If omitted, it would become false.
+    // Marathon would set an omitted `enforceRole` to false.
     const enforceRole = now?.enforceRole === undefined ? {} : { enforceRole: now.enforceRole };
     return { ...enforceRole, ...rest, id, ...(children ? { groups: children } : {}) };
   };

@@ -1,22 +1,24 @@
+// Sends requests to a service with several instances, such as Marathon or the Mesos master, and fails over between
+// them.
 import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError, messageOf, systemCode } from '../support/errors.ts';
-import { basicAuthorization, type HttpCall, type HttpReply, httpCall } from '../support/http-client.ts';
+import { basicAuthorization, type HttpCall, type HttpReply, httpCall, isHttpTimeout } from '../support/http-client.ts';
 
-/** How a client authenticates; both as the real servers take them. */
+/** How a client authenticates: by HTTP basic authentication, or with a DC/OS token. */
 export type Credentials = { user: string; password: string } | { token: string };
 
 /** How to reach a service that has several instances. */
 export interface Endpoint {
-  /** Base URLs of all instances, without a slash at the end; any of them answers for the leader. */
+  /** The base URLs of all instances, without a trailing slash. Each instance forwards or redirects to the leader. */
   urls: readonly string[];
   credentials?: Credentials | undefined;
   /** Certificates to trust instead of the system's, PEM. */
   ca?: string | undefined;
   /** The URL of a forward proxy. */
   proxy?: string | undefined;
-  /** The hint if none answers, instead of the one for the user's own cluster. */
+  /** The hint if no instance responds. It replaces the default, which is about the user's own cluster. */
   hint?: string | undefined;
-  /** Milliseconds for one answer. Default 10 000. */
+  /** The timeout for one response, in milliseconds. The default is 10 000. */
   timeoutMs?: number | undefined;
 }
 
@@ -27,7 +29,7 @@ export function authorization(credentials: Credentials | undefined): Record<stri
   return { Authorization: basicAuthorization(credentials) };
 }
 
-/** A possible reason why a connection was closed without an answer. */
+/** The hint for a connection that was closed without a response. */
 const notOwner =
   'If another user of this machine made that cluster, it answers only them, unless their configuration has `network.share`.';
 
@@ -37,10 +39,10 @@ export function notInCluster(service: string): DevclusterError {
   });
 }
 
-/** Which instance answered last, by the list of all. */
+/** The URL of the instance that responded last, keyed by the endpoint's list of URLs. */
 const answering = new WeakMap<readonly string[], string>();
 
-/** The instance that answered last comes first, since one that hangs would cost each request its whole time limit. */
+/** Puts the instance that responded last first, since a hanging instance would cost each request its whole timeout. */
 export function urlsInOrder({ urls }: Endpoint): readonly string[] {
   const first = answering.get(urls);
   return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
@@ -50,13 +52,27 @@ export function noteAnswer({ urls }: Endpoint, url: string): void {
   answering.set(urls, url);
 }
 
-const hastyMs = 2_000;
+/** The timeout of the first round over instances of which none has responded yet. */
+const firstRoundTimeoutMs = 2_000;
+const notSentCodes = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENOTFOUND', 'ENETUNREACH'];
+
+/** Why one instance gave no usable response. */
+interface InstanceFailure {
+  description: string;
+  timedOut?: boolean;
+  /** Whether the instance may have processed a request other than a GET, which therefore must not be repeated. */
+  mayBeProcessed?: boolean;
+  /** Whether a local instance reset the connection, as it does for users other than the cluster's owner. */
+  mayBelongToOtherUser?: boolean;
+}
+
+type RoundResult = { reply: HttpReply } | { failures: InstanceFailure[] };
 
 /**
- * Asks one instance after the other until one answers. Instances that can't be reached, or have no leader at the moment
- * (502, 503), are skipped; a request that may have been processed is only repeated if it is a GET.
+ * Sends a request to one instance after the other until one responds. Instances that can't be reached, or have no
+ * leader at the moment (502, 503), are skipped. A request that may have been processed is only repeated if it is a GET.
  * @param service the name for errors
- * @throws DevclusterError `missing` / SERVICE_UNREACHABLE if none answers; see {@link mayBeDone}
+ * @throws DevclusterError `missing` / SERVICE_UNREACHABLE if none responds; see `mayHaveBeenProcessed`
  */
 export async function askAny(
   service: string,
@@ -66,22 +82,27 @@ export async function askAny(
 ): Promise<HttpReply> {
   const { urls, timeoutMs = 10_000 } = endpoint;
   if (urls.length === 0) throw notInCluster(service);
-  // The system takes connections for a paused instance. Until one has answered, none gets the whole time at once.
-  const isFirst = urls.length > 1 && !answering.has(urls) && (call.method ?? 'GET') === 'GET';
-  if (isFirst && timeoutMs > hastyMs)
-    try {
-      return await askAny(service, { ...endpoint, timeoutMs: hastyMs }, path, call);
-    } catch (error) {
-      call.signal?.throwIfAborted();
-      if (!isUnreachable(error) || !/no answer/.test(messageOf(error))) throw error;
-    }
-  const failures: string[] = [];
-  let { hint } = endpoint;
-  let unanswered = false;
+  // The system accepts connections for a paused instance, which then uses up the whole timeout. So while no instance is
+  // known to respond, all of them are first tried with a short timeout.
+  const isFirstRead = urls.length > 1 && !answering.has(urls) && isGet(call);
+  if (isFirstRead && timeoutMs > firstRoundTimeoutMs) {
+    const quick = await tryEachInstance({ ...endpoint, timeoutMs: firstRoundTimeoutMs }, path, call);
+    if ('reply' in quick) return quick.reply;
+    call.signal?.throwIfAborted();
+    if (!quick.failures.some(({ timedOut }) => timedOut))
+      throw createUnreachableError(service, endpoint, quick.failures);
+  }
+  const result = await tryEachInstance({ ...endpoint, timeoutMs }, path, call);
+  if ('reply' in result) return result.reply;
+  throw createUnreachableError(service, endpoint, result.failures);
+}
+
+async function tryEachInstance(endpoint: Endpoint, path: string, call: HttpCall): Promise<RoundResult> {
+  const failures: InstanceFailure[] = [];
   for (const url of urlsInOrder(endpoint)) {
     try {
       const reply = await httpCall(`${url}${path}`, {
-        timeoutMs,
+        timeoutMs: endpoint.timeoutMs,
         maxRedirects: 3,
         ca: endpoint.ca,
         proxy: endpoint.proxy,
@@ -90,31 +111,53 @@ export async function askAny(
       });
       if (reply.status !== 502 && reply.status !== 503) {
         noteAnswer(endpoint, url);
-        return reply;
+        return { reply };
       }
-      failures.push(`${url}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}`);
+      failures.push({ description: `${url}: ${reply.status} ${reply.body.toString('utf8').slice(0, 200)}` });
     } catch (error) {
       call.signal?.throwIfAborted();
-      failures.push(`${url}: ${messageOf(error)}`);
-      if (systemCode(error) === 'ECONNRESET' && url.startsWith('http://127.') && !answering.has(endpoint.urls))
-        hint = notOwner;
-      const notSent = ['ECONNREFUSED', 'EHOSTUNREACH', 'ENOTFOUND', 'ENETUNREACH'].includes(systemCode(error) ?? '');
-      unanswered = !notSent && (call.method ?? 'GET') !== 'GET';
-      if (unanswered) break;
+      const failure = classifyFailure(error, url, endpoint, call);
+      failures.push(failure);
+      if (failure.mayBeProcessed) break;
     }
   }
-  throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${failures.join('; ')}`, {
+  return { failures };
+}
+
+function classifyFailure(error: unknown, url: string, { urls }: Endpoint, call: HttpCall): InstanceFailure {
+  const code = systemCode(error) ?? '';
+  return {
+    description: `${url}: ${messageOf(error)}`,
+    timedOut: isHttpTimeout(error),
+    mayBeProcessed: !notSentCodes.includes(code) && !isGet(call),
+    mayBelongToOtherUser: code === 'ECONNRESET' && url.startsWith('http://127.') && !answering.has(urls),
+  };
+}
+
+function isGet({ method = 'GET' }: HttpCall): boolean {
+  return method === 'GET';
+}
+
+function createUnreachableError(
+  service: string,
+  endpoint: Endpoint,
+  failures: readonly InstanceFailure[],
+): DevclusterError {
+  const reasons = failures.map(({ description }) => description).join('; ');
+  const hint = failures.some(({ mayBelongToOtherUser }) => mayBelongToOtherUser) ? notOwner : endpoint.hint;
+  const unanswered = failures.some(({ mayBeProcessed }) => mayBeProcessed);
+  return new DevclusterError('missing', 'SERVICE_UNREACHABLE', `${service} does not answer: ${reasons}`, {
     hint: hint ?? adaptCommands('See `devcluster status`; `devcluster up` repairs what failed.'),
     ...(unanswered && { details: { unanswered } }),
   });
 }
 
-/** Whether no instance could be reached, as while another one begins to lead. */
+/** Whether the error says that no instance could be reached, as happens during a change of leader. */
 export function isUnreachable(error: unknown): boolean {
   return error instanceof DevclusterError && error.code === 'SERVICE_UNREACHABLE';
 }
 
-/** Whether a request failed that the service may have processed, since it ended or hung before it answered. */
+/** Whether the service may have processed a failed request, since it ended or hung before it responded. */
 export function mayBeDone(error: unknown): boolean {
   return (
     error instanceof DevclusterError && (error.details as { unanswered?: boolean } | undefined)?.unanswered === true

@@ -39,7 +39,7 @@ export type GroupInput = { id: string } & Record<string, unknown>;
 /** An entry of the launch queue for a pod. */
 interface QueuedPod extends QueuePodItem {
   /**
-   * The pod, for programs of 57d14b0, which only knew apps in the queue. `'app' in item` is still false.
+   * The pod, for programs written against release 57d14b0, whose queue only had apps. `'app' in item` is still false.
    * @deprecated Use `pod`.
    */
   // biome-ignore lint/suspicious/noExplicitAny: those programs read an app's fields without checking that there is one.
@@ -49,13 +49,15 @@ interface QueuedPod extends QueuePodItem {
 export interface Force {
   /** Cancels deployments that lock the app. */
   force?: boolean;
-  /** Tells the embedded Marathon's record that an earlier definition is put, with labels for other files. */
+  /**
+   * Tells the embedded Marathon's activity log that this restores an earlier definition, whose labels name other files.
+   */
   isDefinitionRollback?: boolean;
   /** Tells the embedded Marathon why the change is made; see `purposeParameter`. @internal */
   purpose?: 'rollback' | 'restore';
 }
 
-/** Marathon's REST API, for the real one and the embedded one alike. Errors are {@link DevclusterError}s. */
+/** A client for the REST API of Marathon, upstream or embedded. Errors are {@link DevclusterError}s. */
 export interface MarathonClient {
   info(): Promise<MarathonInfo>;
   /** `host:port` of the leader, or undefined while there is none. */
@@ -71,7 +73,7 @@ export interface MarathonClient {
   tasks(): Promise<Task[]>;
   /** Creates or replaces the whole app. */
   putApp(app: AppInput, options?: Force): Promise<DeploymentResult>;
-  /** Creates or replaces several in one deployment. */
+  /** Creates or replaces several apps in one deployment. */
   putApps(apps: readonly AppInput[], options?: Force): Promise<DeploymentResult>;
   /** Changes the given fields only. */
   patchApp(id: string, fields: Record<string, unknown>, options?: Force): Promise<DeploymentResult>;
@@ -100,13 +102,13 @@ export interface MarathonClient {
   resetDelay(id: string): Promise<void>;
   /** Live events until the signal aborts or the stream ends. The first one is `event_stream_attached`. */
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
-  /** The embedded Marathon's record of what happened; undefined if this Marathon keeps none. @internal */
+  /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
   activity(query: ActivityQuery): Promise<Activity | undefined>;
-  /** Removes the entries of a group from that record. @returns them @internal */
+  /** Removes a group's entries from the activity log, and returns them. @internal */
   clearActivity(group: string): Promise<Activity | undefined>;
 }
 
-/** An entry of the queue whose `app` can be read even if it is a pod's; see {@link QueuedPod}. */
+/** Wraps a pod's entry of the queue, so that `app` is an alias of `pod`; see {@link QueuedPod}. */
 function queued(item: QueueItem | QueuePodItem): QueueItem | QueuedPod {
   if (!('pod' in item)) return item;
   return new Proxy(item, { get: (target, name) => Reflect.get(target, name === 'app' ? 'pod' : name) });
@@ -127,7 +129,7 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
   };
   const call = async <T>(method: string, path: string, json?: unknown): Promise<T> =>
     (await ask(method, path, json)).json as T;
-  /** Requests about pods answer with the pod, or with nothing; a header names the deployment. */
+  /** Marathon responds to a change of a pod with the pod or with nothing, and names the deployment in a header. */
   const changePod = async (method: string, path: string, pod?: AppInput): Promise<DeploymentResult> => {
     const { headers, json } = await ask(method, path, pod);
     return { deploymentId: String(headers['marathon-deployment-id']), version: json?.version ?? '' };
@@ -159,6 +161,7 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
       try {
         return await put(group);
       } catch (error) {
+        // Marathon's errors have no codes, so its message is the only sign of this case.
         if (!(error instanceof DevclusterError && /enforceRole cannot be modified/.test(error.message))) throw error;
         const { groups, removed, apps } = groupInParts(group, await client.group(group.id));
         const result = await put(groups);
@@ -186,7 +189,9 @@ export function createMarathonClient(endpoint: Endpoint): MarathonClient {
   return client;
 }
 
-/** Other Marathons, and proxies in front of them, answer with an error or a page. */
+/**
+ * Returns undefined for an upstream Marathon, which responds with an error, and for a proxy that responds with a page.
+ */
 async function askActivity(endpoint: Endpoint, method: string, query: ActivityQuery): Promise<Activity | undefined> {
   const { status, body } = await askAny('Marathon', endpoint, activityRequest(query), { method, maxRedirects: 0 });
   const json = valueOr(() => JSON.parse(body.toString('utf8')) as Activity | null, null);
@@ -218,12 +223,7 @@ export function marathonError(
   sent?: unknown,
 ): DevclusterError {
   const body = parseBody(text);
-  const fields = Array.isArray(body.details)
-    ? explainErrors(body.details, sent).map((detail) => `  ${detail.path}: ${detail.errors.join('; ')}`)
-    : typeof body.details === 'string'
-      ? [`  ${body.details}`]
-      : [];
-  const message = [explainMessage(body.message), ...fields].join('\n');
+  const message = [explainMessage(body.message), ...formatErrorDetails(body, sent)].join('\n');
   const details = { status, ...body };
   if (status === 404)
     return new DevclusterError('notFound', 'MARATHON_NOT_FOUND', message, {
@@ -248,7 +248,7 @@ export function marathonError(
         : `Marathon doesn't permit this to you (403${body.message ? `: ${body.message}` : ''})`,
       { hint: adaptCommands('Give a user and password, or a token, with `devcluster target add`.'), details },
     );
-  // The original answers 500 to an operator in small letters.
+  // Upstream Marathon responds with 500 to a constraint whose operator is in lowercase.
   if (status < 500 || /^illegal constraint specification/.test(body.message))
     return new DevclusterError('usage', 'MARATHON_INVALID', `Marathon refused the definition (${status}): ${message}`, {
       hint: adviceOn(message, path),
@@ -262,12 +262,19 @@ export function marathonError(
   );
 }
 
+/** Formats the `details` of an error response, a list of fields or a text, as indented lines. */
+function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
+  if (Array.isArray(details))
+    return explainErrors(details, sent).map((detail) => `  ${detail.path}: ${detail.errors.join('; ')}`);
+  return typeof details === 'string' ? [`  ${details}`] : [];
+}
+
 /** @internal */
 export const shellVariables = 'Variables of the shell are written in quotes, as in "{{env.INSTANCES}}".';
 
 const orDcos = 'On a local cluster, `platform: dcos` in devcluster.yml runs the definition unchanged.';
 
-/** Advice for cases in which Marathon only says what it doesn't accept. @internal */
+/** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
 export function adviceOn(refusal: string, path: string): string {
   if (/cannot have the role \*/.test(refusal)) {
     const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?]+)\/)/.exec(path)?.filter(Boolean) ?? [];
@@ -294,12 +301,14 @@ function parseBody(text: string): ErrorBody {
     const body = JSON.parse(text) as ErrorBody;
     if (typeof body?.message === 'string') return body;
   } catch {
-    // Proxies and servlet containers answer in text or HTML.
+    // Proxies and servlet containers respond with text or HTML.
   }
   return { message: text.slice(0, 500) || 'no further explanation' };
 }
 
-/** `host:port` of the leading instance; undefined while there is none. Not all who may read events may ask for it. */
+/**
+ * Fetches the leader's `host:port`. Returns undefined if there is none, or if the user may read events but not this.
+ */
 async function findLeader(endpoint: Endpoint): Promise<string | undefined> {
   const reply = await askAny('Marathon', { ...endpoint, timeoutMs: 2000 }, '/v2/leader', {
     headers: { Accept: 'application/json' },
@@ -307,11 +316,11 @@ async function findLeader(endpoint: Endpoint): Promise<string | undefined> {
   return reply.status === 200 ? (JSON.parse(reply.body.toString('utf8')) as { leader?: string }).leader : undefined;
 }
 
-/** Ends an event stream when another instance leads. @returns a function that stops asking */
+/** Ends an event stream when another instance becomes the leader. @returns a function that stops the polling */
 function endWhenDeposed(endpoint: Endpoint, stream: Readable): Cancel {
   const ask = () => findLeader(endpoint);
   let stop: Cancel = () => {};
-  // The first events needn't wait for this.
+  // The leader is fetched in the background, so that the first events don't wait for it.
   void ask().then(
     (leader) => {
       if (leader && !stream.destroyed) stop = endWithLeader(stream, leader, ask, systemClock);
@@ -321,38 +330,46 @@ function endWhenDeposed(endpoint: Endpoint, stream: Readable): Cancel {
   return () => stop();
 }
 
+/**
+ * Opens the event stream of one instance.
+ * @throws DevclusterError if access is denied; other errors if only this instance has failed
+ */
+async function openEventStream(
+  endpoint: Endpoint,
+  url: string,
+  filter: string,
+  signal: AbortSignal,
+): Promise<Readable> {
+  const stream = await httpStream(`${url}/v2/events${filter}`, {
+    headers: { Accept: 'text/event-stream', ...authorization(endpoint.credentials) },
+    signal,
+    maxRedirects: 2,
+    findLeader: findMarathonLeader,
+    timeoutMs: 10_000,
+    ca: endpoint.ca,
+    proxy: endpoint.proxy,
+  });
+  const { statusCode, headers } = stream;
+  // A login page has the status 200, too.
+  if (statusCode === 200 && !headers['content-type']?.includes('html')) return stream;
+  stream.destroy();
+  if (statusCode === 401 || statusCode === 403) throw marathonError('GET', '/v2/events', statusCode, '');
+  throw new Error(`${url}/v2/events answered ${statusCode}`);
+}
+
 async function* readEvents(
   endpoint: Endpoint,
   signal: AbortSignal,
   types: readonly string[],
 ): AsyncGenerator<MarathonEvent> {
   const filter = types.length > 0 ? `?${types.map((type) => `event_type=${encodeURIComponent(type)}`).join('&')}` : '';
-  let stream: Awaited<ReturnType<typeof httpStream>> | undefined;
+  let stream: Readable | undefined;
   let failure: unknown;
   for (const url of urlsInOrder(endpoint)) {
     try {
-      const headers = { Accept: 'text/event-stream', ...authorization(endpoint.credentials) };
-      stream = await httpStream(`${url}/v2/events${filter}`, {
-        headers,
-        signal,
-        maxRedirects: 2,
-        findLeader: findMarathonLeader,
-        timeoutMs: 10_000,
-        ca: endpoint.ca,
-        proxy: endpoint.proxy,
-      });
-      // A login page has the status 200, too.
-      if (stream.statusCode === 200 && !stream.headers['content-type']?.includes('html')) {
-        noteAnswer(endpoint, url);
-        break;
-      }
-      if (stream.statusCode === 401 || stream.statusCode === 403) {
-        stream.destroy();
-        throw marathonError('GET', '/v2/events', stream.statusCode, '');
-      }
-      failure = new Error(`${url}/v2/events answered ${stream.statusCode}`);
-      stream.destroy();
-      stream = undefined;
+      stream = await openEventStream(endpoint, url, filter, signal);
+      noteAnswer(endpoint, url);
+      break;
     } catch (error) {
       if (error instanceof DevclusterError) throw error;
       failure = error;

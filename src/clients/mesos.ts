@@ -62,7 +62,7 @@ export interface Sandbox {
   taskId: string;
 }
 
-/** A Mesos master's and its agents' HTTP APIs, for the real ones and the embedded ones alike. */
+/** A client for the HTTP APIs of a Mesos master and its agents, upstream or embedded. */
 export interface MesosClient {
   state(): Promise<MasterState>;
   /** Removes a framework with all its tasks; one that doesn't exist is ignored. */
@@ -73,7 +73,7 @@ export interface MesosClient {
   read(sandbox: Sandbox, file: string, offset: number, length?: number): Promise<{ offset: number; data: string }>;
   /** Like `read`, but up to 1 MiB as bytes; undefined if the agent only returns text. @internal */
   readRaw(sandbox: Sandbox, file: string, offset: number, length: number): Promise<RawPage | undefined>;
-  /** When a file in it was last changed, in milliseconds since 1970; undefined if it doesn't exist. */
+  /** When a file in the sandbox was last changed, in milliseconds since 1970; undefined if it doesn't exist. */
   modifiedAt(sandbox: Sandbox, file: string): Promise<number | undefined>;
   /** Subscribes a framework, and again when another master becomes the leader. @internal */
   subscribe(options: FrameworkOptions): FrameworkLink;
@@ -88,7 +88,7 @@ interface RawPage {
 /** @internal */
 export type FrameworkOptions = Pick<DriverOptions, 'framework' | 'onEvent'>;
 
-/** The subscriber must close it. @internal */
+/** A framework's subscription, which the subscriber must close. @internal */
 export type FrameworkLink = Pick<Driver, 'send' | 'close'>;
 
 interface AgentExecutor {
@@ -189,10 +189,15 @@ function askAgent(endpoint: Endpoint, url: string, path: string, call?: HttpCall
 }
 
 function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> {
-  /** URLs of agents that have answered a request for bytes with JSON. */
+  /** The URLs of agents that have responded with JSON to a request for raw bytes. */
   const textOnly = new Set<string>();
   /** @returns undefined if the file doesn't exist */
-  const ask = async (sandbox: Sandbox, file: string, offset: number, length: number, call?: HttpCall) => {
+  const ask = async (
+    sandbox: Sandbox,
+    file: string,
+    { offset, length }: { offset: number; length: number },
+    call?: HttpCall,
+  ) => {
     const path = encodeURIComponent(`${sandbox.directory}/${file}`);
     const query = `path=${path}&offset=${Math.max(-1, offset)}&length=${length}`;
     const reply = await askAgent(endpoint, sandbox.agentUrl, `/files/read?${query}`, call);
@@ -206,13 +211,13 @@ function fileReaders(endpoint: Endpoint): Pick<MesosClient, 'read' | 'readRaw'> 
   };
   return {
     async read(sandbox, file, offset, length = maxReadBytes) {
-      const reply = await ask(sandbox, file, offset, length);
+      const reply = await ask(sandbox, file, { offset, length });
       if (!reply) return { offset: 0, data: '' };
       return JSON.parse(reply.body.toString('utf8')) as { offset: number; data: string };
     },
     async readRaw(sandbox, file, offset, length) {
       if (textOnly.has(sandbox.agentUrl)) return undefined;
-      const reply = await ask(sandbox, file, offset, length, { headers: { Accept: rawRead.type } });
+      const reply = await ask(sandbox, file, { offset, length }, { headers: { Accept: rawRead.type } });
       if (!reply) return { offset, data: Buffer.alloc(0) };
       const answered = reply.headers[rawRead.offsetHeader];
       if (answered !== undefined) return { offset: Number(answered), data: reply.body };

@@ -3,7 +3,7 @@ import { adaptCommands } from '../support/command-lines.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { HttpReply } from '../support/http-client.ts';
 
-/** Every version of Marathon has these, whatever its apps are. */
+/** These paths exist in every version of Marathon, whatever apps it has. */
 const fixedPaths = /^\/v2\/(apps|deployments|groups|info|queue|tasks)\/?(\?|$)/;
 
 /** @throws DevclusterError missing / NOT_MARATHON */

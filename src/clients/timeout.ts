@@ -3,7 +3,7 @@ import { byDeadline, graceMs } from '../support/deadline.ts';
 import { DevclusterError } from '../support/errors.ts';
 import type { MarathonClient } from './marathon.ts';
 
-/** The error for a service that hasn't answered when the user's timeout ends. */
+/** Creates the error for a service that hasn't responded when the user's timeout ends. */
 export function noAnswerWithin(service: string, timeoutMs: number): DevclusterError {
   const message = `${service} does not answer within the timeout of ${timeoutMs / 1000} s`;
   return new DevclusterError('missing', 'SERVICE_UNREACHABLE', message, {
@@ -13,17 +13,17 @@ export function noAnswerWithin(service: string, timeoutMs: number): DevclusterEr
 
 export const mayBeStored = 'Marathon may have stored the change. If so, it takes effect when Marathon is back.';
 
-/** Like `noAnswerWithin`, for a change that was sent. */
+/** Like `createNoResponseError`, for a change that was sent and may have been stored. */
 export function changeUnansweredWithin(timeoutMs: number): DevclusterError {
   const { kind, code, message, hint } = noAnswerWithin('Marathon', timeoutMs);
   return new DevclusterError(kind, code, `${message}\n${mayBeStored}`, { hint, details: { unanswered: true } });
 }
 
-/** One timeout for many requests. It only runs while an answer is awaited, so not during a prompt or a build. */
+/** One timeout for many requests. It only runs while a response is awaited, and so not during a prompt or a build. */
 export interface SharedTimeout {
   /** @throws DevclusterError missing / SERVICE_UNREACHABLE when the time is used up */
   within<T>(request: () => Promise<T>): Promise<T>;
-  /** Begins anew. @returns the milliseconds that were used */
+  /** Resets the time used to zero. @returns the milliseconds that were used */
   restart(): number;
 }
 
@@ -74,7 +74,9 @@ const reads = [
   'queue',
 ] as const satisfies readonly (keyof MarathonClient)[];
 
-/** A client whose reads share the timeout. Changes are limited by their deployments. */
+/**
+ * Wraps a client so that its reads share the timeout. Changes are limited by the timeout of their deployments instead.
+ */
 export function withSharedTimeout(client: MarathonClient, timeout: SharedTimeout): MarathonClient {
   const limited = reads.map((name) => {
     const read: (...given: string[]) => Promise<unknown> = client[name];

@@ -11,7 +11,7 @@ const group = (id: string, apps: string[], groups: GroupInfo[] = [], more = {}) 
     ...more,
   }) as never as GroupInfo;
 
-test('groups come and go without apps, apps that are left out are named, and the others have absolute ids', () => {
+test('splits a definition into groups without apps, removed apps, and apps with absolute ids', () => {
   const now = group('/shop', ['web', 'old'], [group('/shop/data', ['db']), group('/shop/gone', ['x'])], {
     enforceRole: true,
   });
@@ -37,7 +37,7 @@ test('groups come and go without apps, apps that are left out are named, and the
   });
 });
 
-test('what a definition does not mention stays', () => {
+test('keeps what a definition does not mention', () => {
   const now = group('/shop', ['web'], [group('/shop/data', ['db'])], { enforceRole: false });
   expect(groupInParts({ id: '/shop', groups: [{ id: 'data', apps: [] }], enforceRole: true }, now)).toEqual({
     groups: { id: '/shop', enforceRole: true, groups: [{ id: '/shop/data' }] },

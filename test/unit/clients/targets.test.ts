@@ -17,7 +17,7 @@ async function clientOf(listener: RequestListener) {
   return createMarathonClient({ urls: [`http://127.0.0.1:${await listen(createServer(listener))}`] });
 }
 
-describe('a server that is no Marathon', () => {
+describe('a server that is not Marathon', () => {
   const notMarathon = (words: RegExp) => ({
     kind: 'missing',
     code: 'NOT_MARATHON',
