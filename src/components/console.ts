@@ -10,7 +10,7 @@ import { engineSocket } from './docker-names.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
 import type { NodeSite, ServicePlan } from './types.ts';
 
-/** The web console, which shows the cluster. It works without the other services, and shows those that are there. */
+/** Plans the web console. It works without the other services, and shows those that exist. */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const url = publishedAddress(context.place, 'console');
   return servicePlan('console', context, {

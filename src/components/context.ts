@@ -1,3 +1,4 @@
+// What the plans of all components share: their input, and helpers for settings, images and addresses.
 import { posix } from 'node:path';
 import { presentIn } from '../config/present.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
@@ -13,14 +14,14 @@ export interface ComponentContext {
   site: Site;
   node: NodeConfig;
   place: NodeSite;
-  /** The sites of all control nodes, in order. */
+  /** The allocations of all control nodes, in order. */
   control: readonly NodeSite[];
   engine: Engine;
   /** The engine of each component. */
   engines: Readonly<Record<Component, Engine>>;
 }
 
-/** Whose programs a cluster runs, apart from those that only devcluster has. */
+/** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */
 export function clusterEngine(config: ClusterConfig, engines: ComponentContext['engines']): Engine | 'mixed' {
   const all = presentIn(config).filter((component) => !componentTable[component].own);
   const [first = 'embedded', ...others] = new Set(all.map((component) => engines[component]));
@@ -63,7 +64,7 @@ export function mergeSettings(
   return merged;
 }
 
-/** The parts of a service's plan that all components share. */
+/** Builds a service's plan from the component's details and the parts that all components share. */
 export function servicePlan<At extends Probe>(
   component: Component,
   context: ComponentContext,
@@ -72,7 +73,7 @@ export function servicePlan<At extends Probe>(
     env?: Readonly<Record<string, string>>;
     files?: ServicePlan['files'];
     startSeconds?: number;
-    /** What the real program's container needs in addition. */
+    /** What the upstream program's container needs in addition. */
     container?: Partial<ContainerPlan>;
     url?: string;
     probe: At;
@@ -96,7 +97,7 @@ export function servicePlan<At extends Probe>(
   };
 }
 
-/** The program of a component: devcluster's own server, or a real program or image. */
+/** The program of a component: devcluster's own server, or an upstream program or image. */
 export function programOf(
   context: ComponentContext,
   component: Component,
@@ -112,7 +113,7 @@ export function programOf(
   return { engine, version: context.config.components[component].version ?? 'latest' };
 }
 
-/** The image of a component that runs as the real program. */
+/** The image of a component that runs as the upstream program. */
 export function realImage({ config, site }: ComponentContext, component: Component): ChosenImage {
   return imageOf(config, component, site.imageSet ?? 'clusterd');
 }
@@ -123,7 +124,7 @@ function containerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): Co
   return {
     entrypoint: image.entrypoint,
     user: image.user,
-    // The only platform it is published for, regardless of the engine's machine.
+    // An image that exists for only one platform is pinned to it, whatever the Docker host's architecture is.
     platform: others.length === 0 ? platform : undefined,
     init: false,
     restart: true,
@@ -135,7 +136,10 @@ function containerPlan(image: ChosenImage, own: Partial<ContainerPlan> = {}): Co
   };
 }
 
-/** For the embedded master and agent: the masters' pages and the configured ones may read their data. */
+/**
+ * Tells the embedded master and agent which web pages may read their data by JSONP: the masters' own, and the
+ * configured ones.
+ */
 export function pagesThatRead({ control, config, engine }: ComponentContext): Record<string, string> {
   if (engine !== 'embedded') return {};
   const masters = control.flatMap((place) => [
@@ -148,21 +152,21 @@ export function pagesThatRead({ control, config, engine }: ComponentContext): Re
 }
 
 /**
- * How tasks that are processes find the cluster's names, for the embedded agent and Mesos-DNS. Programs can only ask
- * resolvers at port 53; if Mesos-DNS uses another port, tasks get a hosts file.
+ * Tells the embedded agent and Mesos-DNS how tasks that are processes resolve the cluster's names. Programs can only
+ * query resolvers at port 53, so if Mesos-DNS uses another port, tasks get a hosts file.
  */
 export function namesForTasks({ runtime, config, place, control }: ComponentContext): Record<string, string> {
   if (runtime !== 'process' || config.components['mesos-dns'].leftOut) return {};
   if (place.ports.dns !== 53) return toVariables({ hostsFile: posix.join(place.dataDir, 'mesos-dns', 'hosts') });
-  // Only control nodes, which stay: nodes that come or go must not change this agent's settings.
+  // Only control nodes are listed: adding or removing other nodes must not change this agent's settings.
   const others = control.map(({ address }) => address).filter((address) => address !== place.address);
   const fallbackHosts = posix.join(place.dataDir, 'mesos-dns', 'fallback-hosts');
   return toVariables({ nameservers: [place.address, ...others], fallbackHosts });
 }
 
 /**
- * For embedded servers that redirect clients: where the laptop reaches masters and Marathons, whose addresses in the
- * cluster are different.
+ * Tells embedded servers that redirect clients at which addresses the host machine reaches the masters and Marathons.
+ * In Docker, these differ from the addresses inside the cluster.
  */
 export function addressVariables({ control, runtime, engine }: ComponentContext): Record<string, string> {
   if (runtime === 'process' || engine !== 'embedded') return {};
@@ -176,13 +180,13 @@ export function addressVariables({ control, runtime, engine }: ComponentContext)
   return toVariables({ published: Object.fromEntries(published) });
 }
 
-/** For embedded servers with their own pages: the address of the console, which shows more. */
+/** Tells embedded servers the address of the console, to which their own pages link. */
 export function consoleVariables({ config, place, engine }: ComponentContext): Record<string, string> {
   const isThere = presentIn(config).includes('console');
   return isThere && engine === 'embedded' ? toVariables({ consolePage: publishedAddress(place, 'console') }) : {};
 }
 
-/** A published port's address for the laptop: a URL, or `host:port` for protocols other than HTTP. */
+/** A published port's address for the host machine: a URL, or `host:port` for protocols other than HTTP. */
 export function publishedAddress(place: NodeSite, name: PortName): string {
   const { host, port } = place.published[name];
   return `${portTable[name].http ? 'http://' : ''}${host}:${port}`;

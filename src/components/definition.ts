@@ -1,8 +1,9 @@
+// The interface that each component (ZooKeeper, the Mesos master, Marathon and so on) implements in this folder.
 import type { ErrorCode } from '../support/errors.ts';
 import type { ComponentContext } from './context.ts';
 import type { NodeSite, Probe, ServicePlan } from './types.ts';
 
-/** A service's own answer. */
+/** The result of a service's readiness probe. */
 export type Health =
   | {
       ready: true;
@@ -11,10 +12,13 @@ export type Health =
       /** Problems that don't keep it from working, as parts of sentences. */
       troubles?: readonly string[];
     }
-  /** @property reason why it isn't, as a part of a sentence */
+  /**
+   * `reason` says why the service isn't ready, as a part of a sentence.
+   * @property reason why it isn't, as a part of a sentence
+   */
   | { ready: false; reason: string };
 
-/** What the leading master knows about its cluster. */
+/** The agents and frameworks that are registered with the leading master. */
 export interface Register {
   /** `host:port` of the registered and active agents. */
   agents: ReadonlySet<string>;
@@ -22,22 +26,22 @@ export interface Register {
   tasksRunning: number;
 }
 
-/** How services of a component appear in the leading master's register. */
+/** How to tell from the leading master's registry whether a component's services are ready. */
 interface Registration {
-  /** Whether each service registers, so that none has to be asked; otherwise, one registers for all of them. */
+  /** Whether each service registers, so that none has to be probed. Otherwise, one registers for all of them. */
   each: boolean;
   isIn(register: Register, site: NodeSite): boolean;
-  /** Why a service that isn't registered isn't ready. */
+  /** The reason to report for a service that isn't registered. */
   missing: string;
 }
 
-/** Numbers by name; null if unknown. */
+/** Counts for `status` by name, such as the number of apps; null if unknown. */
 export type Figures = Readonly<Record<string, number | null>>;
 
-/** A known failure of a real program, with its remedy. */
+/** A known failure of an upstream program, with its remedy. */
 export interface Sign {
   code: ErrorCode;
-  /** Matches its log, or the reason why it ended. */
+  /** Matches the program's log, or the reason why it ended. */
   text: RegExp;
   hint: string;
 }
@@ -53,16 +57,21 @@ export interface ProbeLimits {
  */
 export interface ComponentDefinition<At extends Probe = Probe> {
   plan(context: ComponentContext): ServicePlan<At>;
-  /** Asks a service, in its own protocol, whether it works. @throws network errors */
+  /** Checks in the service's own protocol whether it works. @throws network errors */
   probe(at: At, limits: ProbeLimits, site: NodeSite): Promise<Health>;
-  /** Whether its leader keeps the cluster's register, so that it is only ready once there is a leader. */
+  /**
+   * Whether the component's leader keeps the registry of agents and frameworks. Such a component is only ready once it
+   * has a leader.
+   */
   keepsRegister?: true;
   registration?: Registration;
-  /** Figures for `status`, besides the leader. @param leader undefined if there is none */
+  /** Fetches the counts that `status` shows. `leader` is undefined if there is none. */
   figures?(leader: { url: string; register?: Register } | undefined, limits: ProbeLimits): Promise<Figures>;
-  /** Known failures of its real program; the first match counts. */
+  /** Known failures of its upstream program; the first match counts. */
   signs?: readonly Sign[];
-  /** Environment variables for programs besides the addresses of its ports. @param zookeeper `host:port,…` */
+  /**
+   * Variables for the user's programs, besides the addresses of the component's ports. `zookeeper` is `host:port,…`.
+   */
   variables?(zookeeper: string): Record<string, string>;
 }
 

@@ -1,14 +1,17 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Names of a cluster's objects in a Docker engine. None begins with `mesos-`, since real agents would take it for one
- * of their tasks. The network's name has no dot, since the real agent could not look it up.
+ * Names of a cluster's objects in a Docker engine. None begins with `mesos-`, since an upstream agent would take it for
+ * one of its tasks. The network's name has no dot, since an upstream agent couldn't look it up.
  */
 export function networkName(cluster: string): string {
   return `devcluster-${cluster}`;
 }
 
-/** The container that owns the node's network namespace: its only one, or the holder that its services join. */
+/**
+ * The container that owns the node's network namespace: the node's only container, or the one whose network its
+ * services join.
+ */
 export function nodeContainerName(cluster: string, node: string): string {
   return `devcluster-${cluster}-${node}`;
 }
@@ -30,7 +33,7 @@ export function networkClaimName(cluster: string, network: string): string {
   return `devcluster-${cluster}.network.${network}`;
 }
 
-/** The volume with the docker command for a cluster's real agents, from the image with this reference. */
+/** The volume with the docker command for a cluster's upstream agents, from the image with this reference. */
 export function dockerCliVolumeName(cluster: string, reference: string): string {
   const digest = createHash('sha256').update(reference).digest('hex').slice(0, 8);
   return `devcluster-${cluster}-docker-cli-${digest}`;
@@ -43,5 +46,5 @@ export function serviceContainerName(cluster: string, node: string, component: s
 
 export { dockerLabels as labels } from '../protocols/docker-labels.ts';
 
-/** The path of the engine's socket in node containers, however the laptop reaches the engine. */
+/** The path of the engine's socket in node containers, however the host machine reaches the engine. */
 export const engineSocket = '/var/run/docker.sock';

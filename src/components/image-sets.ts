@@ -1,16 +1,18 @@
+// The Docker images of the upstream programs, in sets that work together, and the choice of a set and an image for each
+// component.
 import { presentIn } from '../config/present.ts';
 import type { ClusterConfig, Engine, ImageSetName } from '../config/types.ts';
 import { type Component, components, componentTable } from '../protocols/components.ts';
 
-/** An image of a real program and how it is run. */
+/** An image of an upstream program and how it is run. */
 interface ComponentImage {
   /** In the form for `docker pull`, with a tag. */
   reference: string;
   /** Platforms it is published for, as far as known. */
   platforms: readonly string[];
-  /** Replaces the image's own; undefined: the image starts its program and passes arguments on. */
+  /** Replaces the image's entrypoint. If undefined, the image starts its program and passes the arguments on. */
   entrypoint?: readonly [string, ...string[]] | undefined;
-  /** Undefined: the image's. */
+  /** If undefined, the image's default user is used. */
   user?: string | undefined;
   /** Other references that will probably work if this one no longer exists. */
   fallbacks: readonly string[];
@@ -40,7 +42,7 @@ const zookeeper: ComponentImage = {
   fallbacks: ['zookeeper:3.8'],
 };
 
-/** Its Dockerfile sets a command that starts everything, and no entrypoint. */
+/** This image's Dockerfile has no entrypoint, only a command that starts all of Mesos. */
 const clusterd = (program: 'mesos-master' | 'mesos-agent'): ComponentImage => ({
   reference: 'avhost/mesos-mini:latest',
   platforms: both,
@@ -57,7 +59,7 @@ const apache = (program: 'mesos-master' | 'mesos-agent'): ComponentImage => ({
   fallbacks: [],
 });
 
-/** Its Dockerfile has `/marathon/bin/marathon` as its entrypoint, and the user `nobody`. */
+/** This image's Dockerfile has the entrypoint `/marathon/bin/marathon` and the user `nobody`. */
 const marathon: ComponentImage = {
   reference: 'mesosphere/marathon:v1.11.24',
   platforms: amd64,
@@ -82,7 +84,7 @@ const mesosDnsFork: ComponentImage = {
 const oldJvm =
   "Marathon's image (others of it: the tags of v1.9 and v1.10) has a JVM of 2021 for amd64 only; it does not know the memory limits of cgroup v2, and under emulation it crashes often.";
 
-/** Its docker command is statically linked, so it runs in every image. */
+/** This image's docker command is statically linked, so it runs in every other image. */
 const dockerCli: ComponentImage = {
   reference: 'docker:28-cli',
   platforms: both,
@@ -92,7 +94,7 @@ const dockerCli: ComponentImage = {
 /** The path of the docker command in the images that provide it for agents. */
 export const dockerCliPath = '/usr/local/bin/docker';
 
-/** All facts about the sets. docs/upstream.md says what was tested. */
+/** The image sets by name. docs/upstream.md says what was tested. */
 export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
   clusterd: {
     summary: 'ZooKeeper, clusterd (the maintained fork of Mesos), Marathon and the fork of Mesos-DNS; for cgroup v2',
@@ -148,7 +150,7 @@ export interface EngineTraits {
   cgroups: 'v1' | 'v2' | 'none';
 }
 
-/** By the engine's `GET /info`. */
+/** Reads the cgroup version from the Docker engine's response to `GET /info`. */
 export function cgroupsOf(
   info: { CgroupVersion?: string; CgroupDriver?: string } | undefined,
 ): EngineTraits['cgroups'] {
@@ -170,13 +172,15 @@ export function unsuitable(name: ImageSetName, { arch, cgroups }: EngineTraits):
     return image !== undefined && !image.platforms.includes(`linux/${arch}`);
   });
   return [
-    ...(cgroups === 'none'
-      ? ['its agents need cgroups, and Docker may use none']
-      : set.cgroups.includes(cgroups)
-        ? []
-        : [`its agents need cgroup ${set.cgroups.join(' or ')}, and the Docker host has ${cgroups}`]),
+    ...findCgroupProblems(set, cgroups),
     ...(emulated.length > 0 ? [`${emulated.join(', ')} would be emulated: there is no image for linux/${arch}`] : []),
   ];
+}
+
+function findCgroupProblems(set: ImageSet, cgroups: EngineTraits['cgroups']): string[] {
+  if (cgroups === 'none') return ['its agents need cgroups, and Docker may use none'];
+  if (set.cgroups.includes(cgroups)) return [];
+  return [`its agents need cgroup ${set.cgroups.join(' or ')}, and the Docker host has ${cgroups}`];
 }
 
 type Choices = Pick<ClusterConfig, 'components' | 'images'>;
@@ -187,7 +191,7 @@ export function imageSetOf({ images }: Choices, suitable: ImageSetName): ImageSe
 }
 
 /**
- * Whose program a component uses.
+ * Chooses whether a component runs the upstream program or the embedded server.
  * @param engine applies unless the component's configuration or the set says otherwise
  */
 export function engineOf(config: Choices, engine: Engine, component: Component, suitable?: ImageSetName): Engine {
@@ -208,9 +212,7 @@ export interface ChosenImage extends ComponentImage {
   mirrored?: string;
 }
 
-/**
- * The image of a component that runs as the real program: the user's, or the set's with the user's tag and registry.
- */
+/** Chooses the image of an upstream component: the user's image, or the set's with the user's tag and registry. */
 export function imageOf(config: Choices, component: Component, suitable: ImageSetName): ChosenImage {
   const { image, version } = config.components[component];
   const set = imageSets[imageSetOf(config, suitable)].images[component] ?? imageSets.clusterd.images[component]!;
@@ -246,7 +248,7 @@ function dnsEntrypoint(reference: string): readonly [string, ...string[]] {
   return /(^|\/)avhost\/mesos-dns\b/.test(reference) ? ['/app/main'] : ['/usr/bin/mesos-dns'];
 }
 
-/** The image with the docker command for real agents; undefined: they use the one in their own image. */
+/** The image with the docker command for upstream agents; undefined: they use the one in their own image. */
 export function dockerCliOf(config: Choices, suitable: ImageSetName): Omit<ChosenImage, 'component'> | undefined {
   const { dockerCli: chosen = 'auto' } = config.images;
   if (chosen === 'none') return undefined;
@@ -268,7 +270,7 @@ export interface NeededImage extends Omit<ChosenImage, 'component'> {
   component: Component | 'docker-cli';
 }
 
-/** The images of all components that run as real programs, and the one with the agents' docker command. */
+/** The images of all components that run as upstream programs, and the one with the agents' docker command. */
 export function imagesOf(config: Choices, engine: Engine, suitable: ImageSetName): NeededImage[] {
   const real = presentIn(config).filter((component) => engineOf(config, engine, component, suitable) === 'mesos');
   const cli = real.includes('mesos-agent') ? dockerCliOf(config, suitable) : undefined;

@@ -20,8 +20,8 @@ import type { ContainerPlan, NodeSite, ServicePlan } from './types.ts';
 const marathonPath = '/marathon';
 
 /**
- * A Marathon instance, configured by options. ZooKeeper is used to elect the leader and to store the state, below
- * `/marathon`. It is ready when /v2/info answers with a leader and a framework id.
+ * Plans a Marathon instance, which is configured by options. It elects its leader and stores its state in ZooKeeper,
+ * below `/marathon`. It is ready when /v2/info names a leader and a framework id.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { place, config } = context;
@@ -34,14 +34,14 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     hostname: place.address,
     http_address: place.address,
     http_port: place.ports.marathon,
-    // Real agents' containers have no other users for tasks.
+    // Upstream agents' containers have no other users for tasks.
     ...(context.engine === 'mesos' ? { mesos_user: 'root' } : {}),
     // Apps on a container network don't have to know the name of the cluster's network.
     ...(context.runtime === 'docker' ? { default_network_name: networkName(config.name) } : {}),
     enable_features: ['secrets', ...(gpus ? ['gpu_resources'] : [])].join(','),
     ...planMarathonRoles(config),
     ...timingOf('marathon', context),
-    // When the real one loses its session, its JVM has to restart, so it keeps its own ten seconds.
+    // Upstream Marathon restarts its JVM when it loses its session, so it keeps its default of ten seconds.
     ...(context.engine === 'mesos' ? { zk_session_timeout: undefined } : {}),
   };
   const merged = mergeSettings(options, config.components.marathon, 'MARATHON_');
@@ -59,8 +59,8 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
 const heapMb = 512;
 
 /**
- * The real one reaches masters through libmesos, which needs the node's address. Its JVM needs as much memory again as
- * its heap.
+ * Upstream Marathon reaches masters through libmesos, which needs the node's address. Its JVM needs twice its heap in
+ * memory.
  */
 function realMarathon({ place, config }: ComponentContext): {
   env: Record<string, string>;
@@ -98,7 +98,7 @@ interface MarathonInfo {
   frameworkId?: string | null;
 }
 
-/** Instances that don't lead forward the request, so the answer is always the leader's. */
+/** Instances that don't lead forward the request, so the response is always the leader's. */
 async function probe({ url }: { url: string }, limits: ProbeLimits, site: NodeSite): Promise<Health> {
   const { status, json } = await httpJson<MarathonInfo>(`${url}/v2/info`, limits);
   if (status === 502 || status === 503) return notReady('there is no leader yet');

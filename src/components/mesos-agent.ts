@@ -25,8 +25,8 @@ import { timingOf } from './timing.ts';
 import type { ContainerPlan, ServicePlan } from './types.ts';
 
 /**
- * A Mesos agent, configured by flags. It finds the leading master through ZooKeeper. The resources that it offers are
- * declared, not measured. It is ready when the leading master lists it as active.
+ * Plans a Mesos agent, which is configured by flags, and finds the leading master through ZooKeeper. The resources that
+ * it offers are declared, not measured. It is ready when the leading master lists it as active.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { place, node, config, runtime, site, engine } = context;
@@ -39,8 +39,6 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     ports: formatRanges(offeredPorts(context)),
   });
   const attributes = { node: node.name, ...node.attributes };
-  const resolves = !config.components['mesos-dns'].leftOut;
-  const dns = `${place.published.dns.host}:${place.published.dns.port}`;
   const flags = mergeSettings(
     {
       master: zkUrl(context, mesosPath),
@@ -54,20 +52,16 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       launcher: 'posix',
       isolation: 'posix/cpu,posix/mem',
       systemd_enable_support: 'false',
-      // Elsewhere a definition's user seldom exists. Real agents' containers have no other users.
+      // Only an embedded agent that runs as root switches to a definition's user. Elsewhere that user seldom exists;
+      // the containers of upstream agents have no user but root.
       switch_user: String(engine === 'embedded' && site.ofRoot === true),
       reconfiguration_policy: 'additive',
       resources: resources.join(';'),
       attributes: Object.entries(attributes)
         .map(([key, value]) => `${key}:${value}`)
         .join(';'),
-      // Docker tasks use Mesos-DNS as their resolver; others get its address in a variable.
-      ...(runtime === 'process'
-        ? resolves
-          ? { executor_environment_variables: JSON.stringify({ MESOS_DNS_SERVER: dns }) }
-          : {}
-        : { ...dockerFlags(context), ...(engine === 'mesos' ? realFlags : {}) }),
-      // The real agent needs a separate module for secrets.
+      ...planRuntimeFlags(context),
+      // The upstream agent needs a separate module for secrets.
       ...(engine === 'embedded' && site.secretsDir ? { secrets_dir: site.secretsDir } : {}),
       ...timingOf('mesos-agent', context),
     },
@@ -89,7 +83,18 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   });
 }
 
-/** Of nodes that share an address only the first offers the fixed ports, so that a task's port still tells its node. */
+/** Docker tasks use Mesos-DNS as their resolver; tasks that are processes get its address in a variable. */
+function planRuntimeFlags(context: ComponentContext): Settings {
+  const { place, config, runtime, engine } = context;
+  if (runtime !== 'process') return { ...dockerFlags(context), ...(engine === 'mesos' ? realFlags : {}) };
+  if (config.components['mesos-dns'].leftOut) return {};
+  const { host, port } = place.published.dns;
+  return { executor_environment_variables: JSON.stringify({ MESOS_DNS_SERVER: `${host}:${port}` }) };
+}
+
+/**
+ * If nodes share an address, only the first offers the fixed ports, so that a task's port still identifies its node.
+ */
 function offeredPorts({ place, node, site, config }: ComponentContext) {
   const isFirst = site.nodes.find(({ address }) => address === place.address)?.name === node.name;
   const fixed = isFirst ? (config.network.fixedPorts ?? []) : [];
@@ -103,8 +108,8 @@ function budgetVariables(budgets: Budgets): Record<string, string> {
 }
 
 /**
- * Several agents share one engine. The real one takes the others' containers for its own leftovers, so it must not stop
- * any; the embedded one recognises its own by their labels.
+ * Several agents share one Docker engine. An upstream agent takes the others' containers for its own orphans, so it
+ * must not stop any. The embedded agent recognises its own containers by their labels.
  */
 function dockerFlags({ place, site, engine, config }: ComponentContext): Settings {
   const own = place.address;
@@ -127,12 +132,12 @@ function dockerFlags({ place, site, engine, config }: ComponentContext): Setting
   };
 }
 
-/** The system's resolver ignores any further ones. */
+/** The system's resolver ignores nameservers beyond this number. */
 const mostNameservers = 3;
 
 /**
- * What an agent needs to start Docker tasks in the right place: labels that say whose they are, the cluster's own
- * network, and the container that owns the node's network namespace.
+ * Tells an agent how to start Docker tasks: the cluster and the node for their labels, the cluster's own network, and
+ * the container that owns the node's network namespace.
  */
 function dockerVariables({ config, node }: ComponentContext): Record<string, string> {
   return toVariables({
@@ -143,7 +148,7 @@ function dockerVariables({ config, node }: ComponentContext): Record<string, str
   });
 }
 
-/** The real agent's docker command is devcluster's, and images may take minutes to fetch. */
+/** An upstream agent runs devcluster's wrapper as its docker command, and may need minutes to pull an image. */
 const realFlags: Settings = {
   docker: inAgent.docker,
   isolation: 'posix/cpu,posix/mem,filesystem/posix',
@@ -154,8 +159,8 @@ const realFlags: Settings = {
 };
 
 /**
- * A real agent has to see the processes of task containers to notice their end, and to enter their networks for health
- * checks. Executors are its children and end with its container, so only its process is restarted.
+ * An upstream agent has to see the processes of task containers, to notice their end and to enter their networks for
+ * health checks. Executors are its children and end with its container, so only its process is restarted.
  */
 function realAgent(context: ComponentContext): {
   files: ServicePlan['files'];
@@ -216,7 +221,7 @@ async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Hea
   return notReady('it is not registered with a master');
 }
 
-/** Known failures of a real agent. */
+/** Known failures of an upstream agent. */
 const signs: readonly Sign[] = [
   {
     code: 'NO_DOCKER_CLI',

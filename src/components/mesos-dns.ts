@@ -12,8 +12,8 @@ import type { ServicePlan } from './types.ts';
 type Question = { host: string; port: number; name: string };
 
 /**
- * Mesos-DNS, configured by its `config.json`; `flags` in devcluster.yml are keys of that file. It serves nothing before
- * it has read a master's state, so it is ready when it answers for `leader.<domain>`.
+ * Plans Mesos-DNS, which is configured by its `config.json`; `flags` in devcluster.yml are keys of that file. It serves
+ * nothing before it has read a master's state, so it is ready when it resolves `leader.<domain>`.
  */
 function plan(context: ComponentContext): ServicePlan<Question> {
   const { place, control, config } = context;
@@ -54,7 +54,9 @@ function extraNameVariables({ config, control, engine }: ComponentContext): Reco
   return toVariables({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
 }
 
-/** Resolvers that the user has configured don't depend on the machine's network. */
+/**
+ * Chooses where Mesos-DNS forwards other names. The user's resolvers take precedence over those found on the machine.
+ */
 function forwarding({ config, site }: ComponentContext): { resolvers: readonly string[]; externalon?: false } {
   const { resolvers } = config.network;
   const byFlag = Object.entries(config.components['mesos-dns'].flags).some(

@@ -19,8 +19,8 @@ import type { ServicePlan } from './types.ts';
 export const mesosPath = '/mesos';
 
 /**
- * A Mesos master, configured by flags and elected through ZooKeeper at `/mesos`. It is ready when it answers /health
- * and knows a leader.
+ * Plans a Mesos master, which is configured by flags and elected through ZooKeeper at `/mesos`. It is ready when it
+ * knows a leader.
  */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { place, control, config } = context;
@@ -56,7 +56,10 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   });
 }
 
-/** The leader answers with its summary. The others redirect to it (307) or, without a leader, answer 503. */
+/**
+ * The leader responds with its summary. The other masters redirect to it (307), or respond with 503 if there is no
+ * leader.
+ */
 async function probe({ url }: { url: string }, limits: ProbeLimits): Promise<Health> {
   const reply = await httpJson<StateSummary>(`${url}/state-summary`, limits);
   if (reply.status === 307) return { ready: true, leader: false };
@@ -72,7 +75,7 @@ interface StateSummary {
 
 function summarise({ slaves = [], frameworks = [] }: StateSummary): Register {
   return {
-    // One that an operator has deactivated is registered all the same.
+    // An agent that an operator has deactivated is still registered.
     agents: new Set(
       slaves
         .filter(({ active, deactivated }) => active !== false || deactivated)

@@ -1,9 +1,11 @@
+// The two shell scripts that devcluster puts into the container of an upstream Mesos agent: a supervisor, and a wrapper
+// for the docker command.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../support/package-root.ts';
 import { shellWord } from '../support/shell-word.ts';
 
-/** Paths of devcluster's files in a real agent's container. */
+/** Paths of devcluster's files in an upstream agent's container. */
 export const inAgent = {
   supervisor: '/etc/devcluster/supervise',
   docker: '/etc/devcluster/docker',
@@ -28,7 +30,7 @@ export interface AgentDockerValues {
   nameservers: readonly string[];
 }
 
-/** The script that real agents run as `docker`: templates/docker/agent-docker.sh with these values. */
+/** The script that upstream agents run as `docker`: templates/docker/agent-docker.sh with these values. */
 export function agentDocker(values: AgentDockerValues): string {
   const assignments = [
     ['cluster', values.cluster],
@@ -40,7 +42,7 @@ export function agentDocker(values: AgentDockerValues): string {
   return read('agent-docker.sh').replace(/^# VALUES$/m, () => assignments.join('\n'));
 }
 
-/** The script that keeps a real agent running inside its container. */
+/** The script that keeps an upstream agent running inside its container. */
 export function agentSupervisor(): string {
   return read('agent-supervise.sh');
 }

@@ -1,6 +1,6 @@
 import type { ComponentContext, Settings } from './context.ts';
 
-/** Each program's settings, as it calls them, that differ between `timing: development` and `production`. */
+/** The settings that depend on `timing`, under each program's own names. Each pair is [development, production]. */
 export const timing = {
   zookeeper: {
     tickTime: [1000, 2000], // sessions last two ticks at least; shorter ones would only cost more heartbeats
@@ -8,7 +8,9 @@ export const timing = {
     syncLimit: [3, 5], // ticks until a leader that hangs is replaced; one that is killed is replaced at once
     forceSync: ['no', 'yes'], // a killed process loses nothing; only a power failure could lose data
   },
-  /** The same in shorter ticks: the real one looks for expired sessions once a tick, and agents wait for that. */
+  /**
+   * The same timeouts in shorter ticks: upstream ZooKeeper expires sessions only once a tick, and agents wait for that.
+   */
   'zookeeper image': {
     tickTime: [500, 2000],
     initLimit: [40, 10],
@@ -22,14 +24,16 @@ export const timing = {
     agent_ping_timeout: ['2secs', '15secs'], // an agent is unreachable when it has been silent for this time,
     max_agent_ping_timeouts: [3, 5], // this often in a row
   },
-  /** Of devcluster's own master, when it has just been elected: an agent gets as long as one that falls silent later. */
+  /**
+   * How long a newly elected embedded master waits for its agents: as long as for an agent that stops responding later.
+   */
   'new master': {
     agentReturnMs: [6000, 600_000],
   },
   'mesos-agent': {
     zk_session_timeout: ['4secs', '10secs'], // only to find the leader; longer than the masters' saves pings
     registration_backoff_factor: ['10ms', '1secs'],
-    gc_disk_headroom: [0, 0.1], // a laptop's disk is often nearly full; logs of failed tasks are kept nevertheless
+    gc_disk_headroom: [0, 0.1], // a developer's disk is often nearly full; logs of failed tasks are kept nevertheless
   },
   'embedded agent': {
     earlyHealthChecks: ['true', 'false'], // a task can be healthy before the default delay of 15 s has passed
@@ -55,9 +59,13 @@ export const timing = {
   },
 } as const;
 
-/** In production, a program's defaults apply, except for these, which it doesn't have or its file always names. */
+/**
+ * With `timing: production`, the programs' defaults apply. These settings are given anyway, since they have no default
+ * or are always in the program's configuration file.
+ */
 const alwaysGiven = ['tickTime', 'initLimit', 'syncLimit', 'refreshSeconds', 'ttl'];
 
+/** Selects a program's settings for the cluster's `timing`. */
 export function timingOf(program: keyof typeof timing, { config }: ComponentContext): Settings {
   const isDevelopment = config.timing === 'development';
   return Object.fromEntries(

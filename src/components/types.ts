@@ -8,13 +8,13 @@ export interface PortRange {
   end: number;
 }
 
-/** Where a node runs; determined (and reserved) by the runtime before anything is planned. */
+/** The address, ports and folder of a node, which the runtime reserves before anything is planned. */
 export interface NodeSite {
   name: string;
   /** The node's address for other nodes and for tasks. */
   address: string;
   ports: Readonly<Record<PortName, number>>;
-  /** The host and port at which the laptop reaches each of them; the same as above in `process`. */
+  /** Where the host machine reaches each port. In the `process` runtime, this equals `address` and `ports`. */
   published: Readonly<Record<PortName, { host: string; port: number }>>;
   /** The address at which an engine on another machine publishes ports, if `published` has that machine's name. */
   publishedAt?: string;
@@ -24,7 +24,10 @@ export interface NodeSite {
   dataDir: string;
 }
 
-/** The runtime's facts for a plan; stored in the cluster's record, so that a cluster keeps its addresses and ports. */
+/**
+ * What the runtime has allocated and detected for a cluster. It is stored in the cluster's record, so that the cluster
+ * keeps its addresses and ports.
+ */
 export interface Site {
   nodes: readonly NodeSite[];
   /** Notes for the user: a shifted port, a high DNS port, shared addresses. One sentence each. */
@@ -52,11 +55,11 @@ export interface Site {
   image?: string;
   /** The image set that suits the engine, if the configuration doesn't name one. */
   imageSet?: ImageSetName;
-  /** Real programs found on this machine, for the components that use them in `process`. */
+  /** Upstream programs found on this machine, for the components that use them in `process`. */
   programs?: Readonly<Partial<Record<Component, Program>>>;
 }
 
-/** A real program as it is run on this machine. */
+/** An upstream program as it is run on this machine. */
 export interface Program {
   /** The absolute path of the executable, and arguments that precede the service's own. */
   command: readonly [string, ...string[]];
@@ -71,7 +74,7 @@ export type Probe = Readonly<Record<string, unknown>>;
  * It joins its node's network, which provides addresses, ports and host entries.
  */
 export interface ContainerPlan {
-  /** Replaces the image's own, and is followed by the service's arguments. Undefined: the image's. */
+  /** Replaces the image's entrypoint, and is followed by the service's arguments. */
   entrypoint?: readonly [string, ...string[]] | undefined;
   /** A user of the image; undefined: the image's. */
   user?: string | undefined;
@@ -118,25 +121,25 @@ export interface ServicePlan<At extends Probe = Probe> {
   /** The version that it reports, or the image's tag. */
   version: string;
   image?: string | undefined;
-  /** The real program as a local process, which gets `args`; the node's host runs it. */
+  /** The upstream program as a local process, which gets `args`; the node's host runs it. */
   command?: Program['command'] | undefined;
   /** How long it may take to get ready, if that is longer than usual. */
   startSeconds?: number | undefined;
-  /** The separate container of a real program; undefined for hosted services. */
+  /** The separate container of an upstream program; undefined for hosted services. */
   container?: ContainerPlan | undefined;
-  /** Arguments as the real program takes them. */
+  /** Arguments as the upstream program takes them. */
   args: readonly string[];
   env: Readonly<Record<string, string>>;
   /** Files it reads, written before it starts; paths are absolute as the service sees them. */
   files: readonly { path: string; content: string; mode?: number }[];
   /** Ports it listens on. */
   ports: readonly PortName[];
-  /** Its main address for users, reachable from the laptop; undefined for ZooKeeper. */
+  /** Its main address for users, reachable from the host machine; undefined for ZooKeeper. */
   url?: string | undefined;
   probe: At;
   /**
-   * Components that must answer on at least one node before this service is worth starting; embedded ones wait by
-   * themselves.
+   * Components that must be ready on at least one node before this service is worth starting. Embedded services wait
+   * for them by themselves.
    */
   after: readonly Component[];
 }

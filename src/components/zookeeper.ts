@@ -10,8 +10,8 @@ import type { ServicePlan } from './types.ts';
 type Address = { host: string; port: number };
 
 /**
- * A ZooKeeper server: `zoo.cfg` as its argument, `myid` in its data folder. `flags` of the configuration are lines of
- * `zoo.cfg`. It is ready when it answers `srvr`: a server outside a quorum says that it serves no requests.
+ * Plans a ZooKeeper server, with `zoo.cfg` as its argument and `myid` in its data folder. `flags` in devcluster.yml are
+ * lines of `zoo.cfg`. It is ready when `srvr` reports a mode, which a server outside a quorum doesn't.
  */
 function plan(context: ComponentContext): ServicePlan<Address> {
   const { place, control, config } = context;
@@ -63,8 +63,8 @@ const isImage = ({ engine, runtime }: ComponentContext) => engine === 'mesos' &&
 const heapMb = 128;
 
 /**
- * A server of the official image, which writes `zoo.cfg` and `myid` from variables. Settings without a variable go into
- * ZOO_CFG_EXTRA, which is split at spaces.
+ * Plans a server of the official image, which writes `zoo.cfg` and `myid` from variables. Settings without a variable
+ * go into ZOO_CFG_EXTRA, which is split at spaces.
  */
 function ofImage(context: ComponentContext, id: number, settings: Settings): ServicePlan<Address> {
   const { place, control, config } = context;

@@ -42,7 +42,10 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
   };
 }
 
-/** Nodes as a list, with names; the first ones are control nodes unless the list says which. */
+/**
+ * Expands the `nodes` setting into a list with names and defaults. The first nodes are control nodes, unless the list
+ * marks some.
+ */
 export function nodesOf(nodes: number | readonly RawNode[]): NodeConfig[] {
   const list: readonly RawNode[] = typeof nodes === 'number' ? Array.from({ length: nodes }, () => ({})) : nodes;
   const chosen = list.some((node) => node.control !== undefined);

@@ -1,3 +1,4 @@
+// Parses devcluster.yml, validates it against the schema, and turns Zod's issues into messages with file and line.
 import { dirname, relative, resolve } from 'node:path';
 import type { core } from 'zod/mini';
 import { nearest } from '../support/nearest.ts';
@@ -8,7 +9,7 @@ import { configSchema } from './schema.ts';
 import type { RawConfig } from './types.ts';
 import { readYaml, type YamlValue } from './yaml.ts';
 
-/** A mistake with its place, ready to be shown. */
+/** A validation error with its position in the file. */
 interface PlacedMistake {
   file: string;
   line: number;
@@ -21,11 +22,11 @@ export interface ConfigFile {
   path: string;
   raw: RawConfig;
   mistakes: PlacedMistake[];
-  /** Finds the line of a mistake that was found later. */
+  /** Adds the position to an error that a later check has found. */
   place(mistake: Mistake): PlacedMistake;
 }
 
-/** Parses and checks a configuration file; the result contains all mistakes of syntax, keys and values. */
+/** Parses and validates a configuration file. The result lists all errors of syntax, keys and values. */
 export function parseConfigFile(path: string, text: string, cwd: string): ConfigFile {
   const shown = relative(cwd, path) || path;
   const file = shown.startsWith('..') ? path : shown;
@@ -60,8 +61,8 @@ export function parseConfigFile(path: string, text: string, cwd: string): Config
 }
 
 /**
- * The value, with numbers and `true` as they are written where the schema takes text: a version 1.10 isn't 1.1. What
- * may be either only becomes text if the number has another spelling.
+ * Restores the spelling of unquoted numbers and booleans where the schema expects text, since the version `1.10` isn't
+ * the number 1.1. Where the schema accepts both, a number only becomes text if converting it would change its spelling.
  */
 export function withSpelling(schema: unknown, { value, written }: YamlValue): unknown {
   const spell = (schemas: readonly unknown[], one: unknown, text: unknown): unknown => {
@@ -83,7 +84,7 @@ export function withSpelling(schema: unknown, { value, written }: YamlValue): un
 }
 
 export interface KeyMistake extends Mistake {
-  /** Whether the place is the key's instead of the value's. */
+  /** Whether the error is about the key instead of its value. */
   key: boolean;
 }
 
@@ -93,7 +94,7 @@ interface Checked {
   root: unknown;
 }
 
-/** What a schema finds wrong in a value, as messages for its author. */
+/** Turns Zod's issues into validation errors with messages for the author of the value. */
 export function mistakesIn(checked: Checked, issues: readonly core.$ZodIssue[]): KeyMistake[] {
   return issues
     .slice(0, mostMistakes)
@@ -158,6 +159,7 @@ function keysAt(schema: unknown, path: readonly (string | number)[]): string[] {
   );
 }
 
+/** The parts of a Zod schema's internal definition that are read here. */
 interface Definition {
   type?: string;
   shape?: Record<string, unknown>;
@@ -171,6 +173,7 @@ function definition(schema: unknown): Definition {
   return (schema as { _zod: { def: Definition } })._zod.def;
 }
 
+/** Removes `optional` and similar wrappers from a schema, and splits a union into its alternatives. */
 function unwrap(schema: unknown): unknown[] {
   const { innerType, options } = definition(schema);
   if (innerType) return unwrap(innerType);
@@ -194,7 +197,7 @@ function article(type: string): string {
   return type === 'boolean' ? 'true or false' : `a ${type}`;
 }
 
-/** The end of a message about text that would have an expected type without its quotes; otherwise ''. */
+/** Suggests removing the quotes if the text would then have an expected type; otherwise returns ''. */
 function unquote(value: unknown, expected: readonly string[]): string {
   if (typeof value !== 'string') return '';
   const fits = (type: string) =>
@@ -209,6 +212,11 @@ function describe(value: unknown): string {
   return JSON.stringify(value);
 }
 
+/** Formats a path as in `nodes[0].name`. */
 function formatPath(path: readonly (string | number)[]): string {
-  return path.map((step, i) => (typeof step === 'number' ? `[${step}]` : i === 0 ? step : `.${step}`)).join('');
+  const formatStep = (step: string | number, index: number) => {
+    if (typeof step === 'number') return `[${step}]`;
+    return index === 0 ? step : `.${step}`;
+  };
+  return path.map(formatStep).join('');
 }

@@ -39,7 +39,7 @@ function isOurs(path: string): boolean {
   }
 }
 
-/** Without the file that was meant, another cluster would be used. */
+/** A dangling link is an error: skipping it would silently select the configuration of another cluster. */
 function refuseDeadLink(path: string): void {
   const target = existsSync(path) ? undefined : valueOr(() => readlinkSync(path), undefined);
   if (target === undefined) return;

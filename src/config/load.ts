@@ -29,13 +29,13 @@ export interface LoadedConfig {
   overrides: RawConfig;
   /** `timeouts.up` if it came from --timeout or its variable. */
   givenTimeout?: number | undefined;
-  /** Says which of the file's settings a variable or a flag drops without setting them itself. */
+  /** A warning that names the file's per-node settings that are lost because a variable or a flag replaces `nodes`. */
   warning?: string | undefined;
 }
 
 /**
  * Loads the configuration: the file, overridden by `DEVCLUSTER_*` variables, then by flags.
- * @throws DevclusterError usage with all mistakes at once, each with its place
+ * @throws DevclusterError usage with all validation errors at once, each with its source
  */
 export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
   const file = await readFile(sources);
@@ -78,7 +78,7 @@ function shaping(raw: RawConfig, overridden: ReadonlyMap<string, string>): RawCo
 }
 
 /**
- * Loads only the cluster's name, for commands that need nothing else; other mistakes in the file don't affect them.
+ * Loads only the cluster's name, for commands that need nothing else. Other errors in the file don't affect them.
  * @throws DevclusterError usage
  */
 export async function loadClusterName(sources: ConfigSources): Promise<string> {
@@ -94,7 +94,7 @@ export async function loadClusterName(sources: ConfigSources): Promise<string> {
   return (await readName(sources)) ?? defaultClusterName(ownUserName());
 }
 
-/** The file's `name`, if DEVCLUSTER_NAME replaces it with another one. A file with mistakes has none. */
+/** Returns the file's `name` if DEVCLUSTER_NAME replaces it with another one. An unreadable name counts as none. */
 export async function nameHiddenByVariable(sources: ConfigSources): Promise<string | undefined> {
   const override = overridesOf(sources).findLast(({ path }) => path === 'name');
   if (override?.source !== settings.name.variable) return undefined;
@@ -103,7 +103,7 @@ export async function nameHiddenByVariable(sources: ConfigSources): Promise<stri
 }
 
 /**
- * Reads only `timeouts.deployment`, without loading the schema; other mistakes in the file don't affect it.
+ * Reads only `timeouts.deployment`, without loading the schema. Other errors in the file don't affect it.
  * @returns undefined without a readable file
  */
 export async function loadDeploymentTimeout(sources: ConfigSources): Promise<number | undefined> {

@@ -2,8 +2,8 @@ import { type Component, components } from '../protocols/components.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 
 /**
- * `only` stays a key of its own, instead of being rewritten to `components`: a cluster's record keeps flags key by key,
- * so the file's `components` would override `--only` at the next plain `up`.
+ * Whether the settings exclude a component. `only` isn't rewritten to `components`, because a cluster's record keeps
+ * flags key by key: the file's `components` would override `--only` at the next plain `up`.
  */
 export function isLeftOut({ components: settings, only, loadBalancer }: RawConfig, component: Component): boolean {
   if (component === 'load-balancer' && !loadBalancer) return true;

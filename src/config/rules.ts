@@ -1,16 +1,17 @@
+// The rules of a configuration that involve several keys, and that the schema therefore can't express.
 import { type Component, components, componentTable, forApps, type PortName } from '../protocols/components.ts';
 import { validateAlias } from '../protocols/extra-names.ts';
 import { nodesOf } from './defaults.ts';
 import { isLeftOut } from './present.ts';
 import type { Engine, RawConfig } from './types.ts';
 
-/** A mistake in a configuration. `path` leads to the key. */
+/** A validation error in a configuration. `path` leads to the key. */
 export interface Mistake {
   path: readonly (string | number)[];
   message: string;
 }
 
-/** A file that isn't a configuration at all could have endless mistakes, so the search stops after this many. */
+/** A file that isn't a configuration at all could have endless errors, so validation stops after this many. */
 export const mostMistakes = 50;
 
 type Rule = (raw: RawConfig) => Mistake[];
@@ -25,7 +26,7 @@ const uniqueNodeNames: Rule = (raw) => {
   );
 };
 
-/** An even number of servers tolerates no more failures than one server less, and real ensembles refuse it. */
+/** An even number of servers tolerates no more failures than one server less, and upstream ensembles refuse it. */
 const oddControlNodes: Rule = (raw) => {
   if (!Array.isArray(raw.nodes) || !raw.nodes.some((node) => node.control !== undefined)) return [];
   const count = nodesOf(raw.nodes).filter((node) => node.control).length;
@@ -56,7 +57,10 @@ const distinctPorts: Rule = (raw) => {
 /** The engines of the components that restrict each other's engine; undefined: not decided yet. */
 export type DependentEngines = Partial<Record<'mesos-master' | 'mesos-agent' | 'marathon', Engine | undefined>>;
 
-/** Each engine's master and agent speak a private protocol, which a real Marathon speaks, too. */
+/**
+ * Finds combinations of engines that can't work. Master and agent speak a private protocol, which differs between the
+ * engines, and upstream Marathon speaks the upstream one too.
+ */
 export function forbiddenMixes(engines: DependentEngines): { component: Component; message: string }[] {
   const { 'mesos-master': master, 'mesos-agent': agent, marathon } = engines;
   const mixes: { component: Component; message: string }[] = [];
@@ -85,7 +89,7 @@ const enginePairs: Rule = (raw) => {
   }));
 };
 
-/** A component would wait for ever for one that it needs but that is left out. */
+/** A component would wait forever for a dependency that is left out. */
 const nothingNeededIsLeftOut: Rule = (raw) => {
   const present = components.filter((component) => !isLeftOut(raw, component));
   const pathTo = (missing: Component) => (raw.only ? ['only'] : ['components', missing]);

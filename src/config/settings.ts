@@ -32,10 +32,13 @@ export type Setting<Value = unknown> = (
   | (SimpleKind & { flag?: Flag; variable?: `DEVCLUSTER_${string}` })
   | (FileKind & { flag?: never; variable?: never })
 ) & {
-  /** Editors show it. */
+  /** The text that editors show for the key. */
   description: string;
   default?: Value;
-  /** A value from a flag or a variable holds for later `up`s of the cluster, until something sets another. */
+  /**
+   * Whether a value from a flag or a variable is remembered for later `up`s of the cluster, until another value
+   * replaces it.
+   */
   isKept?: true;
 };
 

@@ -3,7 +3,7 @@ import type { Component, PortName } from '../protocols/components.ts';
 
 /** Where services run. */
 export type RuntimeKind = 'docker' | 'process';
-/** Whose programs run: the real ones or devcluster's own servers. */
+/** Which servers run: the upstream programs (`mesos`) or devcluster's own (`embedded`). */
 export type Engine = 'mesos' | 'embedded';
 
 /** Sets of images that work together; src/components/image-sets.ts says what is in them. */
@@ -25,7 +25,10 @@ export interface NodeConfig {
 }
 
 export interface ComponentConfig {
-  /** Whether the cluster runs without it; `newer`: only until the next `up`, since it is newer than the cluster. */
+  /**
+   * Whether the cluster runs without this component. `newer`: it is missing only until the next `up`, since the cluster
+   * was created before the component existed.
+   */
   leftOut?: true | 'newer' | undefined;
   engine?: Engine | undefined;
   image?: string | undefined;
@@ -42,8 +45,8 @@ interface ImagesConfig {
   /** A registry (and folder) with the same images, which is put before every reference of the set. */
   registry?: string | undefined;
   /**
-   * The image with the docker command for real agents. `auto`: the set's, if its Mesos has none that current engines
-   * accept; `none`: they use the one in their own image.
+   * The image with the docker command for upstream agents. `auto`: the set's, if its Mesos has none that current
+   * engines accept; `none`: the agents use the one in their own image.
    */
   dockerCli: string;
 }

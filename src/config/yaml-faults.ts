@@ -1,3 +1,4 @@
+// Finds errors in YAML that the parser accepts, and rewords the parser's own errors for the author of a file.
 import {
   type Document,
   isAlias,
@@ -12,7 +13,7 @@ import {
   type YAMLError,
 } from 'yaml';
 
-/** A mistake in a YAML text. */
+/** An error in a YAML text. */
 export interface Fault {
   offset: number;
   message: string;
@@ -39,9 +40,9 @@ interface Resolved {
 }
 
 /**
- * Puts in place of aliases what they stand for, and gives keys such as `1.10` the spelling of the text.
- * @returns what the parser accepts but nobody intends: duplicate keys, endless nesting, and aliases that contain
- *   themselves, or that refer to each other so often that a few lines would exceed the memory
+ * Replaces aliases with their targets, and gives keys such as `1.10` the spelling that they have in the text.
+ * @returns errors that the parser accepts: duplicate keys, too deep nesting, and aliases that contain themselves, or
+ * that refer to each other so often that a few lines would exhaust the memory
  */
 export function resolveAliases(text: string, documents: readonly Document.Parsed[]): Fault[] {
   const faults: Fault[] = [];
@@ -89,7 +90,7 @@ const offsetOf = (node: unknown) => (node as Node | null)?.range?.[0] ?? 0;
 
 export const isMerge = (key: unknown) => isScalar(key) && key.type === 'PLAIN' && key.source === '<<';
 
-/** The key as text; it may also be a value elsewhere, and so isn't changed itself. */
+/** Returns a key as text. The node is copied, since an alias may also use it as a value elsewhere. */
 function asWritten(key: unknown): unknown {
   if (!isScalar(key) || typeof key.value === 'string' || isMerge(key)) return key;
   return Object.assign(new Scalar(key.source), { range: key.range, source: key.source });
@@ -136,11 +137,11 @@ const meanings: readonly [RegExp, string][] = [
   [/^Unexpected (scalar|flow-\w+) token/, 'a comma is missing before this'],
 ];
 
-/** A syntax error in the words of somebody who writes a file, not a parser. */
+/** Rewords a syntax error of the parser for the author of the file. */
 export function inWords(text: string, { code, message, pos: [offset] }: YAMLError): Fault {
   const rest = text.slice(offset);
   const [, quote] = /^Missing closing (["'])/.exec(message) ?? [];
-  // The parser reports its end, and no other quote follows.
+  // The parser reports the end of the text, so the last quote before that is the opening one.
   if (quote) return { offset: text.lastIndexOf(quote, offset), message: `the closing ${quote} for this is missing` };
   if (code === 'BAD_SCALAR_START' || code === 'BAD_ALIAS' || code === 'TAG_RESOLVE_FAILED')
     return { offset, message: `a value that begins with ${rest[0]} needs quotes` };

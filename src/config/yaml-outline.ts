@@ -9,7 +9,7 @@ export const largeYaml = 256 << 10;
 /** A document or, if that is a list, one of its items. */
 export interface OutlineEntry {
   isItem: boolean;
-  /** Which of the wanted keys it has. It may have fewer, but no others. */
+  /** The keys of interest that the entry may have. It may have fewer, but no others. */
   keys: ReadonlySet<string>;
 }
 
@@ -54,7 +54,7 @@ function* itemsOf(document: string, start: number, indent: string): Generator<st
 }
 
 /**
- * The wanted keys of a block map: everything inside its values is indented further than they are.
+ * Finds the keys of interest in a block map by their indentation: everything inside a value is indented further.
  * @returns undefined if only the parser can tell, as for flow style, tags and merge keys
  */
 function blockKeys(entry: string, wanted: readonly string[]): Set<string> | undefined {

@@ -1,3 +1,5 @@
+// Reads YAML for configurations and app definitions. Unlike the `yaml` library alone, it keeps the position of every
+// key and the original spelling of numbers, limits nesting and aliases, and can be interrupted.
 import {
   Composer,
   type Document,
@@ -19,16 +21,16 @@ import { deepest, type Fault, inWords, isMerge, likelyCause, resolveAliases, too
 
 export interface YamlValue {
   value: unknown;
-  /** The same as it is written: texts like `1.10` and `0644` instead of the numbers 1.1 and 644. */
+  /** The same value with the original spelling: texts like `1.10` and `0644` instead of the numbers 1.1 and 644. */
   written: unknown;
 }
 
-/** A YAML text with the place of every key. */
+/** A parsed YAML text, with the position of every key. */
 export interface YamlText extends YamlValue {
   /** Syntax errors; if there are any, `value` is meaningless. */
   errors: readonly { line: number; column: number; message: string }[];
   /**
-   * The place of a path, or the nearest enclosing one if the path doesn't exist.
+   * Finds the position of a path, or of the nearest enclosing one if the path doesn't exist.
    * @param key whether to find the last step's key instead of its value
    */
   place(path: readonly (string | number)[], key?: boolean): { line: number; column: number };
@@ -51,25 +53,34 @@ export function readYaml(text: string): YamlText {
 
 function placesIn(contents: Node | null | undefined, at: (offset: number) => TextPlace): YamlText['place'] {
   return (path, key = false) => {
-    let place = contents?.range ? at(contents.range[0]) : { line: 1, column: 1 };
     let node: unknown = contents;
-    path.forEach((step, i) => {
-      if (node === undefined) return;
-      const wantsKey = key && i === path.length - 1;
-      const pair = isMap(node) ? pairOf(node.items, step) : undefined;
-      if (pair && (wantsKey || !pair.value)) {
-        if (pair.key?.range) place = at(pair.key.range[0]);
-        node = pair.value;
-        return;
-      }
-      node = pair ? pair.value : childOf(node, step);
-      const range = (node as Node | undefined)?.range;
-      // For a block below its key, the key's line is more useful.
-      const start = pair?.key?.range && !isScalar(node) ? pair.key.range : range;
-      if (start) place = at(start[0]);
-    });
-    return place;
+    let offset = contents?.range?.[0];
+    for (const [i, step] of path.entries()) {
+      if (node === undefined) break;
+      const next = descend(node, step, key && i === path.length - 1);
+      node = next.child;
+      offset = next.offset ?? offset;
+    }
+    return offset === undefined ? { line: 1, column: 1 } : at(offset);
   };
+}
+
+/** Takes one step of a path. Returns the child node, and the offset at which to report an error about it. */
+function descend(
+  node: unknown,
+  step: string | number,
+  wantsKey: boolean,
+): { child: unknown; offset: number | undefined } {
+  const pair = isMap(node) ? pairOf(node.items, step) : undefined;
+  if (!pair) {
+    const item = childOf(node, step);
+    return { child: item, offset: (item as Node | undefined)?.range?.[0] };
+  }
+  const keyOffset = pair.key.range?.[0];
+  if (wantsKey || !pair.value) return { child: pair.value, offset: keyOffset };
+  const valueOffset = pair.value.range?.[0];
+  // For a block below its key, the key's line is more useful.
+  return { child: pair.value, offset: isScalar(pair.value) ? valueOffset : (keyOffset ?? valueOffset) };
 }
 
 /** Reads a text that may have several documents, with `---` between them. */
@@ -90,7 +101,7 @@ function* valuesOf(document: Document.Parsed): InParts<YamlValue> {
   return { value, written: document.toJS() };
 }
 
-/** Whether it is a number, a date or `true` because it has no quotes. */
+/** Whether a scalar was parsed as a number, a date or a boolean because it has no quotes. */
 const isSpelled = ({ type, value }: Scalar) => type === 'PLAIN' && value !== null && typeof value !== 'string';
 
 /** Parses all documents but empty ones, since many files end with `---`. */
@@ -109,7 +120,7 @@ function* parse(text: string) {
 
 const isEmpty = (node: unknown) => node === null || (isScalar(node) && node.value === null && node.source === '');
 
-/** How many tokens are parsed between two chances for signals and timers. */
+/** The parser yields after this many tokens, so that signals and timers can be handled. */
 const tokensAPart = 1000;
 
 /** @returns undefined if it is nested too deeply for the parser */
@@ -133,13 +144,13 @@ function* parseAll(text: string, lineCounter: LineCounter): InParts<Document.Par
     if (error instanceof RangeError) return undefined;
     throw error;
   }
-  return documents.some(({ errors }) => errors.some(({ message }) => /call stack/.test(message)))
-    ? undefined
-    : documents;
+  // The library reports a stack overflow with this code.
+  const hasOverflowed = documents.some(({ errors }) => errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION'));
+  return hasOverflowed ? undefined : documents;
 }
 
 function faultsOf(text: string, documents: readonly Document.Parsed[]): Fault[] {
-  // What follows the first error is mostly its consequence.
+  // Only the first error is reported, since later ones are mostly its consequences.
   const tags = documents.flatMap(({ warnings }) => warnings.filter(({ code }) => code === 'TAG_RESOLVE_FAILED'));
   const [first] = [...documents.flatMap(({ errors }) => errors), ...tags];
   if (!first) return resolveAliases(text, documents);
@@ -151,8 +162,8 @@ function faultsOf(text: string, documents: readonly Document.Parsed[]): Fault[] 
 }
 
 /**
- * Tells, token by token, whether brackets, or hyphens in a row, are nested too deeply. They take few bytes, but the
- * parser's time grows quadratically with their depth.
+ * Returns a function that takes each token, and reports whether brackets, or hyphens in a row, are nested too deeply.
+ * They take few bytes, but the parser's time grows quadratically with their depth.
  */
 function watchNesting(): (token: string) => boolean {
   let brackets = 0;
@@ -175,7 +186,9 @@ function pairOf(items: readonly unknown[], key: string | number): { key: Node; v
   for (const pair of pairs)
     if (isScalar(pair.key) && String(pair.key.value) === String(key))
       return { key: pair.key, value: (pair.value as Node | null) ?? undefined };
-  const merged = pairs.flatMap(({ key: name, value }) => (isMerge(name) ? (isSeq(value) ? value.items : [value]) : []));
+  const merged = pairs
+    .filter((pair) => isMerge(pair.key))
+    .flatMap(({ value }) => (isSeq(value) ? value.items : [value]));
   for (const map of merged) {
     const pair = isMap(map) ? pairOf(map.items, key) : undefined;
     if (pair) return pair;

@@ -67,7 +67,7 @@ const contents: [string, string | Buffer, RegExp][] = [
 ];
 
 describe('a configuration', () => {
-  it.each(contents)('with %s is refused with its place', async (_, content, message) => {
+  it.each(contents)('with %s is rejected with its position', async (_, content, message) => {
     writeFileSync(join(folder, 'devcluster.yml'), content);
     const error = (await load().catch((thrown: unknown) => thrown)) as Error;
     expect(error).toMatchObject({ kind: 'usage', hint: expect.any(String) });
@@ -85,7 +85,7 @@ describe('a configuration', () => {
     expect((await load()).config.timing).toBe('production');
   });
 
-  it('is no folder, pipe or device', async () => {
+  it('is rejected if it is a folder, pipe or device', async () => {
     mkdirSync(join(folder, 'a-folder'));
     execFileSync('mkfifo', [join(folder, 'a-pipe')]);
     await expect(load('a-folder')).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE', message: /it is a folder/ });
@@ -93,13 +93,13 @@ describe('a configuration', () => {
     await expect(load('/dev/zero')).rejects.toMatchObject({ code: 'CONFIG_UNREADABLE', message: /no ordinary file/ });
   });
 
-  it('is passed by on the way up when it can not be one', async () => {
+  it('is skipped in the upward search if it cannot be a configuration file', async () => {
     mkdirSync(join(folder, 'devcluster.yaml'));
     execFileSync('mkfifo', [join(folder, 'devcluster.yml')]);
     expect((await load()).file).toBeUndefined();
   });
 
-  it('is not passed by when it is a link that leads nowhere', async () => {
+  it('is not skipped if it is a dangling link', async () => {
     symlinkSync('moved.yml', join(folder, 'devcluster.yml'));
     await expect(load()).rejects.toMatchObject({ kind: 'usage', message: /a link to moved\.yml, which doesn't exist/ });
   });
@@ -107,7 +107,7 @@ describe('a configuration', () => {
 
 describe('an app definition', () => {
   it.each(contents.filter(([what]) => what !== 'many keys'))(
-    'with %s is refused with its place',
+    'with %s is rejected with its position',
     async (_, content, message) => {
       const file = join(folder, 'app.yml');
       writeFileSync(file, content);
@@ -131,7 +131,7 @@ describe('an app definition', () => {
     expect(read!.document).toContainEqual({ id: 'a199', healthChecks: [expect.objectContaining({ path: '/' })] });
   });
 
-  it('may repeat itself by aliases', async () => {
+  it('may use YAML aliases', async () => {
     const file = join(folder, 'app.yml');
     writeFileSync(file, 'id: /x\nlabels: &l {a: b}\nenv: *l\n');
     expect((await readDefinitionFiles([file]))[0]!.document).toEqual({ id: '/x', labels: { a: 'b' }, env: { a: 'b' } });

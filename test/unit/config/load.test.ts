@@ -172,7 +172,7 @@ nodes: [{ cpus: 1.50, attributes: { rack: 007 } }]
     });
   });
 
-  it('reports all mistakes at once, each with its line', async () => {
+  it('reports all errors at once, each with its line', async () => {
     expect(
       await mistakesOf(`version: 1
 name: Bad_Name
@@ -344,7 +344,7 @@ it.each([
   ['nodes: "3"', 'nodes: must be a number or a list, not "3"; write 3 without quotes'],
   ["samples: 'false'", 'samples: must be true or false, not "false"; write false without quotes'],
   ["version: '2'", 'version: must be 1'],
-])('says whether the quotes are the mistake in %s', async (text, message) => {
+])('says whether the quotes cause the error in %s', async (text, message) => {
   expect(await mistakesOf(text)).toEqual([`devcluster.yml:1: ${message}`]);
 });
 

@@ -11,7 +11,7 @@ describe('schema/devcluster.schema.json', () => {
   });
 });
 
-describe('the name of a cluster that nobody gave one', () => {
+describe('the default name of a cluster', () => {
   it.each([
     ['ann', 'dev-ann'],
     ['Ann.Lee', 'dev-ann-lee'],
