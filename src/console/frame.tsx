@@ -1,6 +1,6 @@
 import { effect } from '@preact/signals';
 import { drafts } from './data/drafts.ts';
-import { connection } from './data/live.ts';
+import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
 import { cluster, deployments, loaded, workloads } from './data/store.ts';
 import { nodeServing } from './model/cluster.ts';
@@ -19,6 +19,7 @@ import { OutageBar } from './parts/outage-bar.tsx';
 import { Ago, now } from './parts/time.tsx';
 import { type Theme, theme } from './theme.ts';
 
+/** The root component: the navigation bar, the bars about outages, the current page, and notices. */
 export function Frame() {
   return (
     <div class="frame">
@@ -115,7 +116,7 @@ function TopBar() {
   );
 }
 
-/** It keeps its place while there is nothing to count. */
+/** A badge with a count. It takes up its space even at zero, so that the navigation doesn't shift. */
 function Count({ number, tone, meaning }: { number: number; tone: string; meaning: string }) {
   return (
     <span class={`badge ${number > 0 ? tone : 'none'}`}>
@@ -127,40 +128,46 @@ function Count({ number, tone, meaning }: { number: number; tone: string; meanin
 
 /** Reports lost connections; the rest of the page stays as last known. */
 function ConnectionBar() {
-  const { console: server, marathon, mesos, apps, others, cutOff, lostAt } = connection.value;
+  const state = connection.value;
+  const { lostAt } = state;
   // Changes of the leader take less than a second, and aren't worth a message.
   if (lostAt === undefined || now.value - lostAt < 1000) return null;
-  const isLost = server === 'lost';
-  // The others are being asked.
-  if (isLost && others === undefined) return null;
-  const self = cluster.value && nodeServing(cluster.value, location.origin)?.name;
-  const node = self ? `${self}, which serves this page,` : 'The node that serves this page';
-  const what = isLost
-    ? others
-      ? `${node} doesn’t answer`
-      : 'The cluster doesn’t answer'
-    : cutOff
-      ? `${node} is cut off from the others`
-      : marathon === 'lost'
-        ? 'No Marathon leads at the moment'
-        : mesos === 'lost'
-          ? 'No Mesos master leads at the moment'
-          : `The apps can’t be read: ${apps}`;
+  // The other nodes' consoles are still being probed.
+  if (state.console === 'lost' && state.others === undefined) return null;
   return (
     <div class="trouble-bar" role="status">
-      {what}.{' '}
+      {describeLostConnection(state)}.{' '}
       {loaded.value && (
         <>
           This is what was known <Ago time={lostAt} /> ago.{' '}
         </>
       )}
-      {(isLost || cutOff) && drafts.size > 0
-        ? `The page stays here until it ${isLost ? 'answers' : 'reaches them'}, because of your draft.`
-        : (isLost && others) || cutOff
-          ? 'The page moves to another node.'
-          : 'The page tries again by itself.'}
+      {describeRecovery(state)}
     </div>
   );
+}
+
+function describeLostConnection({ console: server, marathon, mesos, apps, others, cutOff }: Connection): string {
+  const self = cluster.value && nodeServing(cluster.value, location.origin)?.name;
+  const node = self ? `${self}, which serves this page,` : 'The node that serves this page';
+  if (server === 'lost') return others ? `${node} doesn’t answer` : 'The cluster doesn’t answer';
+  if (cutOff) return `${node} is cut off from the others`;
+  if (marathon === 'lost') return 'No Marathon leads at the moment';
+  if (mesos === 'lost') return 'No Mesos master leads at the moment';
+  return `The apps can’t be read: ${apps}`;
+}
+
+function describeRecovery({ console: server, others, cutOff }: Connection): string {
+  const isLost = server === 'lost';
+  if ((isLost || cutOff) && drafts.size > 0)
+    return `The page stays here until it ${isLost ? 'answers' : 'reaches them'}, because of your draft.`;
+  return (isLost && others) || cutOff ? 'The page moves to another node.' : 'The page tries again by itself.';
+}
+
+function chooseIconColor(failingApps: number): string {
+  const [grey, red, blue] = ['#7d828c', '#c73434', '#2459c9'];
+  if (connection.value.console === 'lost' || !loaded.value) return grey;
+  return failingApps > 0 ? red : blue;
 }
 
 const icon = (color: string) =>
@@ -195,6 +202,6 @@ effect(() => {
   const failing = workloads.value.filter(({ condition }) => condition === 'failing').length;
   const name = cluster.value?.target ?? cluster.value?.name ?? 'devcluster';
   document.title = [...(failing > 0 ? [`(${failing} failing)`] : []), titleOf(route.value), '·', name].join(' ');
-  const color = connection.value.console === 'lost' || !loaded.value ? '#7d828c' : failing > 0 ? '#c73434' : '#2459c9';
+  const color = chooseIconColor(failing);
   document.querySelector<HTMLLinkElement>('link[rel=icon]')?.setAttribute('href', icon(color));
 });

@@ -1,3 +1,5 @@
+// The entry point of the console's page, a Preact app. data/ talks to the console's server and keeps the state in
+// signals, model/ has pure functions over that state, and the other folders have the components.
 import { render } from 'preact';
 import '@xterm/xterm/css/xterm.css';
 import './styles/tokens.css';
@@ -7,7 +9,7 @@ import './styles/layout.css';
 import { arrive, listen, markStale } from './data/live.ts';
 import { Frame } from './frame.tsx';
 
-/** Requests the style sheet again until it comes. */
+/** Reloads the style sheet once a second until it has arrived. */
 function insistOnStyles(): void {
   const link = document.querySelector<HTMLLinkElement>('link[rel=stylesheet]');
   // Browsers also have an empty sheet for one that couldn't be loaded.

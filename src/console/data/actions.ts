@@ -9,8 +9,8 @@ const appPath = (id: string) => `marathon/v2/apps${encodeURI(id)}`;
 const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
 
 /**
- * Changes an app or pod. If only its own deployment is in the way, that is stopped: people change what hangs in order to
- * mend it.
+ * Sends a change of an app or pod. If the only deployments in the way are its own, the change is forced, since people
+ * change a stuck app in order to fix it.
  */
 async function change<T>(id: string, force: boolean, send: (force: boolean) => Promise<T>): Promise<T> {
   try {

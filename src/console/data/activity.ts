@@ -1,3 +1,4 @@
+// The state of the Activity page: Marathon's activity log and the output of all tasks, streamed from the server.
 import { computed, signal } from '@preact/signals';
 import { partialActivity } from '../../apps/activity/partial.ts';
 import type { ActivityMessage } from '../../protocols/console-activity.ts';
@@ -12,7 +13,7 @@ const retryMs = 1000;
 const recorded = signal<Activity | undefined>(undefined);
 const lines = signal<readonly Row[]>([]);
 const positions = new Map<string, Position>();
-/** `marathon`, `mesos` and the ids of agents. */
+/** The sources that can't be read at the moment: `marathon`, `mesos`, or the id of an agent. */
 export const unreadable = signal<readonly string[]>([]);
 
 /** What happened to apps and the cluster; undefined until that is known. */
@@ -56,7 +57,10 @@ export function followActivity(): () => void {
   };
 }
 
-/** @returns new lines of output */
+/**
+ * Applies a message of the stream to the state. @returns the new lines of output
+ * @returns new lines of output
+ */
 function take(message: ActivityMessage): Row[] {
   if (message.type === 'output') {
     const { chunk } = message;

@@ -25,9 +25,9 @@ export interface AgentResources {
 
 /** Counts the changes of agents, frameworks and tasks that Mesos has reported. */
 export const mesosChanges = signal(0);
-/** undefined until they were read once. */
+/** The registered agents; undefined until they have been read once. */
 export const agents = signal<readonly Agent[] | undefined>(undefined);
-/** The node's name, by the agent's id; also of agents that are gone. */
+/** The names of nodes by the ids of their agents, including agents that are gone. */
 export const agentNames = signal<ReadonlyMap<string, string>>(new Map());
 
 const burstMs = 300;
@@ -59,7 +59,7 @@ export async function readAgents(): Promise<readonly Agent[]> {
       ...known,
       ...slaves.map(({ id, attributes, hostname }) => [id, String(attributes.node ?? hostname)] as const),
     ]);
-  // A new master has none until they come to it.
+  // A new master lists no agents until they reregister, so keep the old list meanwhile.
   if (slaves.length > 0 || !agents.peek()) agents.value = slaves;
   return slaves;
 }

@@ -1,6 +1,6 @@
 import { valueOr } from '../../support/errors.ts';
 
-/** In `sessionStorage`. Other builds and public/reload.js use the same key and format. */
+/** The key in `sessionStorage`. Other builds and public/reload.js use the same key and format. */
 const key = 'drafts';
 
 /**
@@ -20,7 +20,7 @@ addEventListener('beforeunload', (event) => {
 /** Stores the drafts for the page that replaces this one. @returns false if the browser refuses that */
 export function handOverDrafts(): boolean {
   isHandingOver = store();
-  // Typing can go on until the next page is there.
+  // The user can keep typing until the next page has loaded, so store the drafts again then.
   if (isHandingOver) addEventListener('pagehide', store);
   return isHandingOver;
 }

@@ -8,9 +8,9 @@ export interface FollowOptions {
   live(): boolean;
   /** Called with the number of bytes that the file still has before the first text. */
   onSkipped(bytes: number): void;
-  /** The text may be empty: then all was read that the file had at first. */
+  /** Called with new text. An empty text means that the file's initial content has been read completely. */
   onText(text: string): void;
-  /** Reading has failed, and is tried again. */
+  /** Called when a read has failed. The read is then retried. */
   onFailure(error: unknown): void;
 }
 
@@ -22,40 +22,65 @@ const lookMs = 500;
 export async function followFile(readOnce: ReadFile, file: string, options: FollowOptions): Promise<void> {
   const { signal, live, onSkipped, onText, onFailure } = options;
   const read: ReadFile = (...request) => untilAnswered(() => readOnce(...request), signal, onFailure);
-  let { offset: size } = await read(file, -1);
-  let offset = Math.max(0, size - tailBytes);
-  const start = offset > 0 ? (await read(file, 0, 0)).offset : 0;
-  // From 0 the first piece says how much was dropped.
-  if (start >= offset) offset = 0;
-  onSkipped(Math.max(0, offset - start));
-  let cut = offset > 0;
-  let isInLine = false;
+  const tail = await findTail(read, file);
+  let { offset, size } = tail;
+  onSkipped(tail.skippedBytes);
+  const emit = createChunkEmitter(file, offset > 0, onText);
   while (!signal.aborted) {
     const piece = await readPiece(read, file, offset);
     if (piece.next > offset) {
       offset = piece.next;
-      if (piece.dropped > 0) onText(`${isInLine ? '\n' : ''}${droppedNotice(piece.dropped, file)}\n`);
-      // A first line without its beginning is dropped, unless it is the only one.
-      onText(cut && piece.dropped === 0 ? piece.text.slice(piece.text.indexOf('\n') + 1) : piece.text);
-      cut = false;
-      isInLine = !piece.text.endsWith('\n');
-      // A busy program may write faster than the page reads.
+      emit(piece);
+      // Report that the initial content was read, since a busy program may never let the page reach the end.
       if (offset >= size) onText('');
       continue;
     }
     onText('');
     if (!live()) return;
-    // The files API can't report new bytes.
-    do {
-      await lookAgain(signal);
-      ({ offset: size } = await read(file, -1));
-    } while (size === offset && live() && !signal.aborted);
+    size = await waitForSizeChange(read, file, offset, options);
     // The file was truncated, as by a program that rotates its logs.
     if (size < offset) offset = 0;
   }
 }
 
-/** Waits a moment, or until the page is visible again. */
+/** Finds the offset at which to start reading. The agent may have dropped the beginning of a long file. */
+async function findTail(read: ReadFile, file: string): Promise<{ offset: number; size: number; skippedBytes: number }> {
+  const { offset: size } = await read(file, -1);
+  const offset = Math.max(0, size - tailBytes);
+  const firstKeptOffset = offset > 0 ? (await read(file, 0, 0)).offset : 0;
+  // When reading starts at 0, the first chunk reports how much was dropped.
+  if (firstKeptOffset >= offset) return { offset: 0, size, skippedBytes: 0 };
+  return { offset, size, skippedBytes: offset - firstKeptOffset };
+}
+
+/** Returns a function that passes each chunk's text on, after a notice on a line of its own if output was dropped. */
+function createChunkEmitter(file: string, startsMidFile: boolean, onText: FollowOptions['onText']) {
+  let mayStartMidLine = startsMidFile;
+  let isInLine = false;
+  return ({ text, dropped }: { text: string; dropped: number }): void => {
+    if (dropped > 0) onText(`${isInLine ? '\n' : ''}${droppedNotice(dropped, file)}\n`);
+    // A first line without its beginning is left out, unless it is the only one.
+    onText(mayStartMidLine && dropped === 0 ? text.slice(text.indexOf('\n') + 1) : text);
+    mayStartMidLine = false;
+    isInLine = !text.endsWith('\n');
+  };
+}
+
+/** Polls the file's size, since the files API can't report new bytes. Also returns when following ends. */
+async function waitForSizeChange(
+  read: ReadFile,
+  file: string,
+  knownSize: number,
+  { signal, live }: FollowOptions,
+): Promise<number> {
+  for (;;) {
+    await lookAgain(signal);
+    const { offset: size } = await read(file, -1);
+    if (size !== knownSize || !live() || signal.aborted) return size;
+  }
+}
+
+/** Waits for one polling interval and, if the tab is hidden, until it is visible again. */
 function lookAgain(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {

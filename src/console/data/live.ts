@@ -1,3 +1,5 @@
+// Keeps the page up to date. It subscribes to the server's event stream, refetches what the events make stale, tracks
+// which connections are lost, and moves the page to another node's console if its own is gone or cut off.
 import { computed, signal } from '@preact/signals';
 import { type Component, componentTable } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
@@ -20,9 +22,9 @@ export interface Connection {
   mesos: 'connected' | 'lost' | undefined;
   /** Why the apps can't be read. */
   apps?: string;
-  /** While this page's console is lost: whether another node's answers. */
+  /** While this page's console is lost: whether the console of another node responds. */
   others?: boolean;
-  /** Whether the node of this page's console is cut off from the others, which answer the page. */
+  /** Whether the node that serves this page is cut off from the others, although the browser still reaches them. */
   cutOff?: boolean;
   /** When the first connection was lost, in ms since 1970. */
   lostAt?: number;
@@ -54,7 +56,7 @@ export function markStale(more: Stale): void {
   schedule(burstMs);
 }
 
-/** Works after that time, unless it will do so earlier anyway. */
+/** Schedules a refresh in `ms`, unless one is running or is due earlier. */
 function schedule(ms: number): void {
   const at = performance.now() + ms;
   if (working || (timer !== undefined && dueAt <= at)) return;
@@ -95,21 +97,23 @@ let heardAt = 0;
 let failures = 0;
 
 /**
- * Browsers open six connections to a server, and each stream takes one. So a tab says when it opens its own, and hidden
- * ones then close theirs.
+ * Browsers open at most six connections to a server, and each stream takes one. So a tab announces on this channel that
+ * it opens its stream, and hidden tabs then close theirs.
  */
 const tabs = new BroadcastChannel('streams');
-/** How often a hidden tab without a stream looks for what its title reports. */
+/** How often a hidden tab without a stream refreshes, to keep its title up to date. */
 const hiddenMs = 10_000;
 
-/** Subscribes to the cluster's events, for as long as the page is open and seen. */
+/**
+ * Subscribes to the cluster's events, and reconnects after failures. A hidden tab gives up its stream for another tab.
+ */
 export function listen(): void {
   tabs.postMessage('opened');
   const events = new EventSource('api/events');
   heardAt = Date.now();
   const watch = setInterval(() => {
     if (Date.now() - heardAt <= silentMs) return;
-    // That is no restart.
+    // A silent server isn't merely restarting, so this counts as two failures, which lets the page move at once.
     failures += 1;
     fail();
   }, retryMs);
@@ -176,7 +180,7 @@ function lose(what: 'console' | 'marathon' | 'mesos' | 'apps' | 'cutOff', how: s
   connection.value = { ...now, [what]: how, lostAt: now.lostAt ?? Date.now() };
 }
 
-/** The apps were read. */
+/** Clears the error about the apps, after they were read successfully. */
 function regain(): void {
   const { apps, ...now } = connection.peek();
   if (apps === undefined) return;
@@ -195,9 +199,9 @@ function settle(): void {
     connection.value = now;
 }
 
-/** So many attempts long, the reason for moving away is there to be read. */
+/** The page waits for this many attempts before it moves, so that the user can read why. */
 const readableAttempts = 3;
-/** What the page's console reports while it reaches no other node. */
+/** The cluster as this page's console reports it while it reaches no other node; otherwise undefined. */
 let lonely: ConsoleCluster | undefined;
 
 function takeCluster(now: ConsoleCluster): void {
@@ -237,10 +241,10 @@ export function titleOf(component: string): string {
   return componentTable[component as Component]?.label ?? component;
 }
 
-/** After so many failures, the page moves even if no Marathon leads. */
+/** After this many failures, the page moves to another console even if no Marathon leads there. */
 const patientFailures = 20;
 
-/** The answers of other nodes' consoles, and whether these have apps to show. */
+/** Probes the consoles of the other nodes. Returns those that respond; `ok` says whether they have apps to show. */
 async function askOthers(): Promise<{ origin: string; ok: boolean }[]> {
   const origins = (cluster.peek()?.consoles ?? []).map((url) => new URL(url).origin);
   const ask = async (origin: string) => {
@@ -256,9 +260,9 @@ async function moveOn(): Promise<void> {
   const answers = await askOthers();
   if (connection.peek().console !== 'lost') return;
   connection.value = { ...connection.peek(), others: answers.length > 0 };
-  // What is shown stays until the other console has something to show.
+  // Keep showing the last known state until another console has apps to show.
   const next = answers.find(({ ok }) => ok) ?? (failures > patientFailures ? answers[0] : undefined);
-  // A console that is only restarting answers the next attempt.
+  // One failure isn't enough, since a console that is only restarting responds to the next attempt.
   if (next && failures >= 2) moveTo(next.origin);
 }
 
@@ -272,7 +276,10 @@ function moveTo(origin: string): void {
   location.replace(`${origin}/${location.hash || '#'}#${encodeURIComponent(seen)}`);
 }
 
-/** Goes on with what happened before the page moved: browsers keep nothing for another site. */
+/**
+ * Restores the state that the page brought in its URL from another node's console. Browsers share no storage between
+ * origins.
+ */
 export function arrive(): void {
   if (brought !== undefined) [cluster.value, happenings.value] = JSON.parse(brought);
 }

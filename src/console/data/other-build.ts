@@ -1,11 +1,11 @@
 import { drafts, handOverDrafts } from './drafts.ts';
 
-/** Its name has a hash of all the page's scripts. */
+/** The name of a page's main script identifies its build, since it contains a hash of all scripts. */
 const scriptOf = (page: Document) => page.querySelector('script[type=module]')?.getAttribute('src');
 
 /**
- * Reloads the page if its console now serves that of another build, as after an upgrade. While that would lose drafts,
- * the page stays: released versions don't restore them.
+ * Reloads the page if the server now serves another build, as after an upgrade. The page stays if that would lose
+ * drafts, which older releases don't restore.
  */
 export async function reloadIfOutdated(): Promise<void> {
   const served = await servedPage().catch(() => undefined);

@@ -8,7 +8,7 @@ export function nodeOf(host: string, agentId?: string): string {
   return findPlace.value(host, agentId)?.name ?? host;
 }
 
-/** An app's name in Mesos-DNS, if that is there. */
+/** An app's name in Mesos-DNS; undefined if the cluster has no Mesos-DNS. */
 export function nameInDns(id: string): string | undefined {
   const services = cluster.value?.nodes.flatMap((node) => node.services) ?? [];
   return services.some(({ component }) => component === 'mesos-dns') ? `${hostnameOf(id)}.marathon.mesos` : undefined;
@@ -22,7 +22,7 @@ export function addressOf(app: AppInfo): string | undefined {
   return (balancerAt && balancerUrlOf(app, balancerAt)) || ownUrl;
 }
 
-/** Marathon gives each app a port named `default`, whether the app listens or not. */
+/** Guesses whether an app serves HTTP. A port named `default` doesn't count, since Marathon gives one to every app. */
 function hasPages({ healthChecks = [], container, portDefinitions = [] }: AppInfo): boolean {
   return (
     healthChecks.some(({ protocol }) => protocol.includes('HTTP')) ||

@@ -1,26 +1,36 @@
+// Requests to the console's server, which relays most of them to Marathon, the Mesos master or an agent.
+import { unknownAgentCode } from '../../protocols/console-errors.ts';
 import { explainErrors, explainMessage } from '../../protocols/marathon/definition/explain.ts';
 import type { ErrorBody, FieldErrors } from '../../protocols/marathon/types.ts';
 
 /** Marathon's errors, and the console's own. */
-type ServerError = ErrorBody & { readonly hint?: string };
+type ServerError = ErrorBody & { readonly code?: string; readonly hint?: string };
 
-/** An error answer, with the server's own message. */
+/** An error response, with the server's own message. */
 export class RequestError extends Error {
-  /** 0 if there was no answer. */
+  /** 0 if there was no response. */
   readonly status: number;
+  /** Only some errors of the console's own server have a code; those of Marathon and Mesos have none. */
+  readonly code: string | undefined;
   readonly hint: string | undefined;
   /** The invalid fields of a definition, with what is wrong. */
   readonly fields: readonly FieldErrors[];
   /** Ids of the deployments that lock the app. */
   readonly lockedBy: readonly string[];
 
-  constructor(status: number, message: string, { hint, details, deployments = [] }: Partial<ServerError> = {}) {
+  constructor(status: number, message: string, { code, hint, details, deployments = [] }: Partial<ServerError> = {}) {
     super(message);
     this.status = status;
+    this.code = code;
     this.hint = hint;
     this.fields = Array.isArray(details) ? (details as FieldErrors[]) : [];
     this.lockedBy = deployments.map(({ id }) => id);
   }
+}
+
+/** Whether an agent itself responded with 404, as opposed to the console's server, which doesn't know the agent. */
+export function isNotFoundOnAgent(error: unknown): boolean {
+  return error instanceof RequestError && error.status === 404 && error.code !== unknownAgentCode;
 }
 
 /** @param path below `/api/`, such as `marathon/v2/apps` */
@@ -67,7 +77,7 @@ function toError(status: number, text: string, sent: unknown): RequestError {
   try {
     const error = JSON.parse(text) as Partial<ServerError>;
     const { details } = error;
-    // Marathon only has a list of errors about what it could parse.
+    // Parsing the body is safe here: Marathon only sends a list of errors about JSON that it could parse.
     const definition = () => (typeof sent === 'string' ? JSON.parse(sent) : sent) as unknown;
     const explained = Array.isArray(details) ? { ...error, details: explainErrors(details, definition()) } : error;
     return new RequestError(status, explainMessage(error.message ?? `Status ${status}`), explained);
@@ -79,9 +89,9 @@ function toError(status: number, text: string, sent: unknown): RequestError {
 const againMs = 1000;
 
 /**
- * Asks until there is an answer, since requests may fail for reasons that pass.
+ * Repeats a request until it succeeds, since most failures are temporary.
  * @param onFailure called after each failure
- * @throws RequestError if the server refuses the request
+ * @throws RequestError if the server rejects the request with a 4xx status
  */
 export async function untilAnswered<T>(
   ask: () => Promise<T>,

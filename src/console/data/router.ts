@@ -1,17 +1,18 @@
+// The page's router. The route and the query are in the URL's fragment, and are mirrored in signals.
 import { signal } from '@preact/signals';
 import { formatQuery, formatRoute, parseQuery, parseRoute, type Query, type Route } from '../model/routes.ts';
 
 const [, here = '', behind] = location.hash.split('#');
 if (behind !== undefined) history.replaceState(null, '', `#${here}`);
 history.replaceState('seen', '');
-/** What the page has brought from another node's console, if it had to move. */
+/** The state that the page has brought from another node's console, after a second `#` in the URL. */
 export const brought = behind === undefined ? undefined : decodeURIComponent(behind);
 
 export const route = signal<Route>(parseRoute(location.hash));
 /** What is searched for and filtered by on the page, so that a link or a reload shows the same. */
 export const query = signal<Query>(parseQuery(location.hash));
 
-/** Browsers refuse to change the address with every key. */
+/** Changes of the URL are debounced, since browsers limit their rate. */
 const settleMs = 300;
 let writing: ReturnType<typeof setTimeout> | undefined;
 
@@ -24,7 +25,7 @@ addEventListener('hashchange', ({ oldURL }) => {
   const samePlace = next.page === route.peek().page;
   route.value = next;
   query.value = parseQuery(location.hash);
-  // Only entries of the history that were left before are marked.
+  // Every visited entry of the history is marked, so a mark means that the user went back or forward.
   const isBack = history.state === 'seen';
   history.replaceState('seen', '');
   const main = document.querySelector('main');
@@ -34,7 +35,7 @@ addEventListener('hashchange', ({ oldURL }) => {
   main.scrollTo(0, 0);
   main.focus();
   const top = scrolled.get(location.href);
-  // By then the page is there.
+  // The new page is rendered by the next frame.
   if (isBack && top) requestAnimationFrame(() => main.scrollTo(0, top));
 });
 
@@ -42,7 +43,10 @@ export function go(to: Route): void {
   location.hash = formatRoute(to);
 }
 
-/** @returns a function that opens a page, unless the reader has meanwhile gone to another one */
+/**
+ * Returns a function that opens a page, unless the user has navigated elsewhere in the meantime.
+ * @returns a function that opens a page, unless the reader has meanwhile gone to another one
+ */
 export function fromHere(): typeof go {
   const here = route.peek();
   return (to) => {

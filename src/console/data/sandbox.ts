@@ -1,3 +1,4 @@
+// Reads the files in a task's sandbox through its agent's files API.
 import { lastLines } from '../../apps/tasks/files.ts';
 import type { ReadFile } from '../../protocols/mesos/files.ts';
 import { ask, getJson, RequestError } from './requests.ts';
@@ -52,16 +53,16 @@ export function downloadUrl(agentId: string, path: string): string {
 }
 
 const shownLines = 10;
-/** How long to wait for an agent that hangs; a later answer is used at the next update. */
+/** How long to wait for an agent that hangs. A later response is used at the next update. */
 const patienceMs = 1000;
 const mostKept = 500;
 const reads = new Map<string, Promise<readonly string[]>>();
-/** What the last task of each app wrote that could be read. */
+/** For each app, the last lines of its most recent task whose output could be read. */
 const known = new Map<string, readonly string[]>();
 
 /**
- * The last lines of a task that has ended. They don't change any more, so they are read once. As long as they can't be
- * read, those of the task before it stand in: a crashing app mostly writes the same again.
+ * Reads the last lines of a task that has ended. They don't change any more, so they are cached. While they can't be
+ * read, the lines of the app's previous task are used, since a crashing app mostly writes the same again.
  */
 export function lastLinesOfEnded(taskId: string, sandbox: Sandbox): Promise<readonly string[]> {
   if (reads.size >= mostKept) reads.clear();

@@ -1,3 +1,5 @@
+// The page's state as signals: the cluster, Marathon's apps, pods and deployments, and the diagnoses of apps that don't
+// run. live.ts decides when to refresh it.
 import { batch, computed, signal } from '@preact/signals';
 import { lastCheckFailure } from '../../apps/tasks/files.ts';
 import { causeByNode, type FindPlace } from '../../apps/troubles/lost-nodes.ts';
@@ -19,7 +21,7 @@ import { getJson } from './requests.ts';
 import { fileReader, lastLinesOfEnded, sandboxOf } from './sandbox.ts';
 
 type Queue = readonly (QueueItem | QueuePodItem)[];
-/** `foundAt`: when, in ms since 1970. */
+/** A diagnosis with the time at which it was made, in ms since 1970. */
 export type FoundTrouble = Trouble & { foundAt: number };
 
 /** The last known state. It stays when the cluster is gone, until there is a newer one. */
@@ -35,19 +37,21 @@ const marathonTroubles = signal<ReadonlyMap<string, FoundTrouble>>(new Map());
 export const loaded = signal(false);
 export const happenings = signal<readonly (Happening & { at: number })[]>([]);
 
-/** As text, since the cluster changes more often than its places. */
+/**
+ * The nodes' states as JSON, so that dependent signals aren't recomputed whenever anything else in the cluster changes.
+ */
 const places = computed(() => JSON.stringify((cluster.value?.nodes ?? []).map(placeOf)));
 export const findPlace = computed(() => findPlaceIn(JSON.parse(places.value), agentNames.value));
 
-/** What Marathon says, as far as the nodes answer: it learns only after a while what was lost with one. */
+/** Marathon's apps and pods, with the tasks of dead nodes marked as unreachable before Marathon learns of them. */
 export const apps = computed(() => foresee(marathonApps.value, foreseeApp));
 export const pods = computed(() => foresee(marathonPods.value, foreseePod));
-/** By the id of the app or pod. */
+/** Why apps and pods don't run as they should, by their ids. */
 export const troubles = computed<ReadonlyMap<string, FoundTrouble>>(() => {
   const all = new Map(marathonTroubles.value);
   for (const item of [...marathonApps.value.values(), ...marathonPods.value.values()]) {
-    const trouble = causeByNode(item, all.get(item.id), findPlace.value);
-    if (trouble) all.set(item.id, { ...trouble, foundAt: Date.now() });
+    const diagnosis = causeByNode(item, all.get(item.id), findPlace.value);
+    if (diagnosis) all.set(item.id, { ...diagnosis, foundAt: Date.now() });
   }
   return all;
 });
@@ -57,19 +61,19 @@ function foresee<T>(items: ReadonlyMap<string, T>, change: (item: T, find: FindP
 }
 
 /** The last row of each app, so that unchanged ones aren't rendered again. */
-const rows = new WeakMap<object, { trouble: Trouble | undefined; find: FindPlace; workload: Workload }>();
+const rows = new WeakMap<object, { diagnosis: Trouble | undefined; find: FindPlace; workload: Workload }>();
 
 export const workloads = computed<readonly Workload[]>(() => {
   const find = findPlace.value;
   const rowOf = <T extends { id: string }>(
     item: T,
-    make: (item: T, trouble: Trouble | undefined, find: FindPlace) => Workload,
+    make: (item: T, diagnosis: Trouble | undefined, find: FindPlace) => Workload,
   ) => {
-    const trouble = troubles.value.get(item.id);
+    const diagnosis = troubles.value.get(item.id);
     const last = rows.get(item);
-    if (last && last.trouble === trouble && last.find === find) return last.workload;
-    const workload = make(item, trouble, find);
-    rows.set(item, { trouble, find, workload });
+    if (last && last.diagnosis === diagnosis && last.find === find) return last.workload;
+    const workload = make(item, diagnosis, find);
+    rows.set(item, { diagnosis, find, workload });
     return workload;
   };
   return [
@@ -86,9 +90,9 @@ export function note(happening: Happening): void {
 const mostSingly = 6;
 
 /**
- * Requests from Marathon what is stale.
- * @returns whether it answered everything; of the lesser answers, the old ones stay
- * @throws RequestError without the apps; the old state stays
+ * Fetches what is stale from Marathon.
+ * @returns whether all requests succeeded; if one for anything but the apps fails, its old result stays
+ * @throws RequestError if the apps can't be read; the old state stays
  */
 export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
   const at = Date.now();
@@ -96,8 +100,8 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
   // An unknown id may be a pod's; pods are always requested together.
   const maybePods = all || [...ids].some((id) => !marathonApps.peek().has(id));
   let whole = true;
-  const orKnown = <T>(asked: Promise<T>, known: T) =>
-    asked.catch(() => {
+  const orKnown = <T>(request: Promise<T>, known: T) =>
+    request.catch(() => {
       whole = false;
       return known;
     });
@@ -115,7 +119,7 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
     queue: nextQueue,
     deployments: nextDeployments,
     at,
-    asked: all ? 'all' : ids,
+    requestedIds: all ? 'all' : ids,
   });
   // A page that has just opened shows the apps with their reasons, if these come soon.
   if (!loaded.peek()) await Promise.race([explained, new Promise((resolve) => setTimeout(resolve, reasonsMs))]);
@@ -130,19 +134,19 @@ export async function refresh({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
 }
 
 const reasonsMs = 1000;
-/** The newest answers whose troubles nobody has looked for yet. */
+/** The newest snapshot that hasn't been diagnosed yet. */
 let unexplained: Answers | undefined;
 let explaining: Promise<void> | undefined;
-/** The apps that the known troubles are about. */
+/** The apps as they were when the current diagnoses were made. */
 let explainedApps: Answers['apps'] = new Map();
 
-/** Finds the troubles, which may take seconds: until then the old ones stay. */
+/** Queues a snapshot for diagnosis, which may take seconds. The old diagnoses stay until then. */
 function explain(answers: Answers): Promise<void> {
-  const { ids: asked } = joinStale(
-    { ids: answers.asked, deployments: false },
-    { ids: unexplained?.asked ?? new Set(), deployments: false },
+  const { ids: requestedIds } = joinStale(
+    { ids: answers.requestedIds, deployments: false },
+    { ids: unexplained?.requestedIds ?? new Set(), deployments: false },
   );
-  unexplained = { ...answers, asked };
+  unexplained = { ...answers, requestedIds };
   explaining ??= explainAll().finally(() => {
     explaining = undefined;
   });
@@ -154,8 +158,8 @@ async function explainAll(): Promise<void> {
     const answers = unexplained;
     unexplained = undefined;
     const found = await findAll(answers);
-    const { apps, queue, asked } = answers;
-    // A new leader of Marathon has no offers yet that it could refuse.
+    const { apps, queue, requestedIds } = answers;
+    // A new leader of Marathon hasn't declined any offers yet, so it can't say why an app waits. Keep the old reason.
     const isUnoffered = (id: string) =>
       queue.some(
         (item) =>
@@ -165,8 +169,8 @@ async function explainAll(): Promise<void> {
           item.processedOffersSummary.processedOffersCount === 0,
       );
     for (const [id, old] of marathonTroubles.peek()) {
-      // What isn't known to run again still doesn't.
-      const isUnread = !found.has(id) && apps.has(id) && asked !== 'all' && !asked.has(id);
+      // A crashing app that wasn't fetched this time keeps its diagnosis.
+      const isUnread = !found.has(id) && apps.has(id) && requestedIds !== 'all' && !requestedIds.has(id);
       if (old.kind === 'ended' ? isUnread : old.kind === 'unplaced' && isUnoffered(id)) found.set(id, old);
     }
     marathonTroubles.value = found;
@@ -177,9 +181,9 @@ async function explainAll(): Promise<void> {
 let lastWatched = '';
 
 /**
- * Apps in trouble to look at again, some at a time, although no event has reported a change. Events report neither launch
- * delays, nor what apps wait for, nor that a task goes on running.
- * @returns undefined if there are none
+ * Picks the next few diagnosed apps to poll, in rotation. Polling is needed because events report neither launch
+ * delays, nor what apps wait for, nor that a task keeps running.
+ * @returns undefined if there is nothing to poll
  */
 export function watched(): ReadonlySet<string> | undefined {
   const all = [...marathonTroubles.peek().keys()].sort();
@@ -189,10 +193,13 @@ export function watched(): ReadonlySet<string> | undefined {
   return new Set(next);
 }
 
-/** The tasks that Mesos remembers, the newest first. A new master hears of earlier ones only after a while. */
+/**
+ * The tasks that Mesos has listed, newest first. They are cached, since a new master learns of earlier tasks only after
+ * a while.
+ */
 let remembered: readonly MesosTask[] = [];
 const mostRemembered = 1000;
-/** For which present tasks that was asked: as long as these stay, none can have ended. */
+/** The ids of the tasks that existed when that list was fetched. While they stay the same, no task can have ended. */
 let askedFor = '';
 
 async function readEnds(present: string): Promise<EndOf> {
@@ -205,7 +212,10 @@ async function readEnds(present: string): Promise<EndOf> {
   return knownEnds();
 }
 
-/** For a task that a new master doesn't know, the one before it stands in: a crashing app mostly ends the same way. */
+/**
+ * Looks up how tasks ended. If a new master doesn't know a task, its predecessor is used, since a crashing app mostly
+ * ends the same way.
+ */
 function knownEnds(): EndOf {
   const endOf = pastEnds(remembered);
   return (taskId) => endOf(taskId) ?? endOf(taskBefore(taskId) ?? '');
@@ -217,8 +227,8 @@ interface Answers {
   queue: Queue;
   deployments: readonly DeploymentInfo[];
   at: number;
-  /** Which apps were requested for them; others are as they were. */
-  asked: Stale['ids'];
+  /** The apps that were fetched for this snapshot. The others are carried over from earlier ones. */
+  requestedIds: Stale['ids'];
 }
 
 async function findAll(answers: Answers): Promise<Map<string, FoundTrouble>> {
@@ -246,9 +256,9 @@ async function findAll(answers: Answers): Promise<Map<string, FoundTrouble>> {
   const current = await findTroubles({ ...answers, apps: appList, pods: podList }, evidence);
   const before = marathonTroubles.peek();
   return new Map(
-    current.map((trouble) => {
-      const old = before.get(trouble.app);
-      return [trouble.app, old && old.sentence === trouble.sentence ? old : { ...trouble, foundAt }];
+    current.map((diagnosis) => {
+      const old = before.get(diagnosis.app);
+      return [diagnosis.app, old && old.sentence === diagnosis.sentence ? old : { ...diagnosis, foundAt }];
     }),
   );
 }

@@ -1,3 +1,4 @@
+// Hooks that follow the growing output files of tasks.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { appendText, type LogLines, noLines } from '../model/log-lines.ts';
 import { followFile } from './follow-file.ts';
@@ -9,7 +10,7 @@ export interface Written {
   log: LogLines;
   /** How many bytes before the first line aren't shown. */
   skipped: number;
-  /** Whether all was read that the file had at first. */
+  /** Whether the file's initial content has been read completely. */
   known: boolean;
   error?: string;
 }
@@ -48,7 +49,7 @@ export function useFile({ agentId, path }: Sandbox, file: string, live: boolean)
 /** A task whose output is one of several in a stream. */
 export interface Source {
   id: string;
-  /** Stands before its lines. */
+  /** The prefix of the task's lines. */
   name: string;
   sandbox: Sandbox;
   live: boolean;

@@ -55,7 +55,8 @@ export function JsonEditor({ text, label, errors, app, onChange, onSave }: JsonE
           bracketMatching(),
           closeBrackets(),
           json(),
-          // It runs a moment after a change and replaces all marks, so it has to repeat the server's.
+          // The linter runs shortly after a change and replaces all diagnostics, so it has to repeat the server's
+          // errors.
           linter((shown) => [...findMistakes(shown.state), ...refused.current], { delay: 400 }),
           lintGutter(),
           words,

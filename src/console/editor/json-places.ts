@@ -9,7 +9,7 @@ export function treeUpTo(state: EditorState, position: number): Tree {
   return ensureSyntaxTree(state, position, 1000) ?? syntaxTree(state);
 }
 
-/** The names of the members around a place, outermost first; elements of lists have none. */
+/** Lists the names of the members that enclose a node, outermost first. Elements of lists have no name. */
 export function pathAround(state: EditorState, node: SyntaxNode): string[] {
   const names: string[] = [];
   for (let at: SyntaxNode | null = node; at; at = at.parent) {

@@ -1,11 +1,14 @@
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState } from '@codemirror/state';
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { unknownFieldsOf } from '../../protocols/marathon/definition/unknown-fields.ts';
+import { isObject } from '../../support/is-object.ts';
 import { jsonFault } from '../../support/json-fault.ts';
 import { placeOfField } from './json-places.ts';
 
-/** The first syntax error or, if there is none, what Marathon would ignore; in the words of `devcluster deploy`. */
+/**
+ * Finds the first syntax error or, if there is none, the fields that Marathon would ignore. The messages are those of
+ * `devcluster deploy`.
+ */
 export function findMistakes(state: EditorState): Diagnostic[] {
   const text = state.doc.toString();
   const fault = jsonFault(text);

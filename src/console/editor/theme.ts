@@ -51,8 +51,8 @@ export const editorTheme = [
 ];
 
 /**
- * Where to mount an editor. In a shadow tree its styles are constructed sheets; elsewhere it would write them into the
- * page, which the page's policy refuses.
+ * Creates the shadow root in which to mount an editor. There CodeMirror uses constructed style sheets; elsewhere it
+ * would add `<style>` elements, which the page's content security policy forbids.
  */
 export function placeIn(box: HTMLElement): { parent: ShadowRoot; root: ShadowRoot } {
   const root = box.shadowRoot ?? box.attachShadow({ mode: 'open' });

@@ -1,7 +1,9 @@
 import { type Diagnostic, forEachDiagnostic } from '@codemirror/lint';
 import { Decoration, type DecorationSet, type EditorView, ViewPlugin, type ViewUpdate } from '@codemirror/view';
 
-/** The words are no text of the page, which the editor would take for a part of the definition. */
+/**
+ * The messages are attributes that CSS displays, since the editor would take text nodes for a part of the definition.
+ */
 function wordsIn({ state }: EditorView): DecorationSet {
   const byLine = new Map<number, Diagnostic>();
   forEachDiagnostic(state, (diagnostic, place) => {
@@ -16,16 +18,16 @@ function wordsIn({ state }: EditorView): DecorationSet {
   );
 }
 
-/** Shows what is wrong at the end of the line. */
+/** A CodeMirror plugin that shows each line's first diagnostic at the end of that line. */
 export const words = ViewPlugin.fromClass(
   class {
-    shown: DecorationSet;
+    decorations: DecorationSet;
     constructor(view: EditorView) {
-      this.shown = wordsIn(view);
+      this.decorations = wordsIn(view);
     }
     update({ view }: ViewUpdate): void {
-      this.shown = wordsIn(view);
+      this.decorations = wordsIn(view);
     }
   },
-  { decorations: ({ shown }) => shown },
+  { decorations: ({ decorations }) => decorations },
 );

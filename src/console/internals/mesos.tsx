@@ -51,14 +51,17 @@ const registered: Column<{ registered_time: number }> = {
 };
 const ownId: Column<{ id: string }> = { title: 'Id', cell: ({ id }) => <span class="mono soft">{id}</span> };
 
+function describeFrameworkState({ active, connected }: Framework): string {
+  if (active) return 'active';
+  return connected ? 'inactive' : 'disconnected';
+}
+
 const frameworkColumns: Column<Framework>[] = [
   { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
   {
     title: 'State',
-    cell: ({ active, connected }) => (
-      <span class={`condition ${active ? 'good' : 'plain'}`}>
-        {active ? 'active' : connected ? 'inactive' : 'disconnected'}
-      </span>
+    cell: (framework) => (
+      <span class={`condition ${framework.active ? 'good' : 'plain'}`}>{describeFrameworkState(framework)}</span>
     ),
   },
   { title: 'Roles', cell: ({ roles, role }) => (roles ?? [role]).join(', ') },

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Component } from '../../protocols/components.ts';
 import type { ConsoleCluster } from '../../protocols/console.ts';
+import { isObject } from '../../support/is-object.ts';
 import { agents } from '../data/agents.ts';
 import { titleOf } from '../data/live.ts';
 import { ask, getJson, messageOf, untilAnswered } from '../data/requests.ts';
@@ -88,7 +89,7 @@ function ServiceLog({ node, component }: Place) {
     const follow = async () => {
       const response = await ask('GET', `logs/${node}/${component}?bytes=${tailBytes}`, undefined, signal);
       const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-      // Each connection begins with the end of the log, which may be known.
+      // Each connection starts with the tail of the log, which may overlap the lines that are already shown.
       const before = known;
       let again = noLines;
       for (;;) {
@@ -144,8 +145,7 @@ function Settings(place: Place) {
 function settingsIn(value: Readonly<Record<string, unknown>>, prefix = ''): [string, string][] {
   return Object.entries(value).flatMap(([name, each]): [string, string][] => {
     if (each === null || each === '') return [];
-    if (typeof each === 'object' && !Array.isArray(each))
-      return settingsIn(each as Record<string, unknown>, prefix === '' && name === 'flags' ? '' : `${prefix}${name}.`);
+    if (isObject(each)) return settingsIn(each, prefix === '' && name === 'flags' ? '' : `${prefix}${name}.`);
     return [[prefix + name, typeof each === 'string' ? each : JSON.stringify(each)]];
   });
 }

@@ -1,3 +1,4 @@
+// Turns entries of the activity log and chunks of task output into the rows of the Activity page.
 import { describeActivity } from '../../apps/activity/text.ts';
 import { withoutAgentLines } from '../../apps/tasks/files.ts';
 import { timeOfLine } from '../../apps/tasks/line-time.ts';
@@ -14,7 +15,7 @@ export interface Row {
   readonly kind: 'stdout' | 'stderr' | 'skipped' | 'good' | 'bad' | 'plain';
   /** In ms since 1970. */
   readonly at: number;
-  /** Set if it may have been written at any time since `at`. */
+  /** Whether the line's time is unknown: it was written at `at` or later. */
   readonly isUndated?: boolean;
   /** `/` for the cluster. */
   readonly app: string;
@@ -29,7 +30,7 @@ export interface Row {
 export type Position = Pick<OutputChunk, 'next' | 'at'>;
 
 const longestLine = 2000;
-/** Output that is read this soon after it can have been written counts as written when it was read. */
+/** Output that is at most this old when it is read gets the time of reading as its time. */
 const recentMs = 3000;
 
 /** The lines of a chunk that weren't received before. */
@@ -47,7 +48,7 @@ export function rowsOfChunk(chunk: OutputChunk, before: Position | undefined): R
   const lines = (stream === 'stderr' ? withoutAgentLines(text) : text).match(/[^\n]*\n|[^\n]+/g) ?? [];
   const rows = lines.map((line, i): Row => {
     const stated = (isOld && timeOfLine(line)) || 0;
-    // Any other time is about something else, or in another time zone.
+    // A time in the line that is outside this range is about something else, or in another time zone.
     const isDated = stated > at - 1000 && stated <= readAt;
     if (isDated) at = Math.max(at, stated);
     const shown = terminalText(line.slice(0, longestLine), false).trimEnd() + (line.length > longestLine ? ' …' : '');
@@ -83,7 +84,9 @@ export function byTime(rows: readonly Row[]): Row[] {
   return rows.toSorted((a, b) => a.at - b.at);
 }
 
-/** At most `most` lines. The streams with the most lines lose their oldest, so that a busy one displaces no other. */
+/**
+ * Keeps at most `limit` rows. The streams with the most lines lose their oldest, so that a busy one displaces no other.
+ */
 export function trimFairly(rows: readonly Row[], most: number): readonly Row[] {
   if (rows.length <= most) return rows;
   const streamOf = ({ task, kind }: Row) => `${task} ${kind}`;
@@ -97,7 +100,10 @@ export function trimFairly(rows: readonly Row[], most: number): readonly Row[] {
   return rows.filter((_, i) => (newer[rows.length - 1 - i] ?? 0) < limit).slice(-most);
 }
 
-/** `app` has apps or groups, separated by commas; `text` has words, of which those after `-` must be absent. */
+/**
+ * Builds the filter for a query. `app` lists apps or groups, separated by commas. `text` lists words that must be
+ * present, or absent if they begin with `-`.
+ */
 export function filterOf({ app = '', show = '', text = '' }: Query): (row: Row) => boolean {
   const groups = app.split(',').filter(Boolean);
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);

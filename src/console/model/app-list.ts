@@ -1,3 +1,4 @@
+// Filters the apps, and arranges them in the tree of groups that the Apps page shows.
 import { isWithin } from '../../protocols/marathon/definition/path-id.ts';
 import { type Condition, needsAttention, type Workload } from './workloads.ts';
 

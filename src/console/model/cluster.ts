@@ -58,7 +58,7 @@ export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outa
       state: state ?? (isSilent({ services }) ? 'unreachable' : 'running'),
       services: services.map(({ component, state }) => ({
         component,
-        // These two also fail to answer while they wait for an election.
+        // ZooKeeper and Marathon also don't respond during an election, so they may not be stopped.
         isStopped: state === 'down' && component !== 'zookeeper' && component !== 'marathon',
       })),
     })),
@@ -66,7 +66,7 @@ export function outageOf({ name: cluster, nodes, target }: ConsoleCluster): Outa
   return outage && { ...outage, hint: outage.hint.replaceAll('`devcluster ', `\`devcluster -c ${cluster} `) };
 }
 
-/** The nodes and agents that are down, and whether no other has an agent. */
+/** Lists the nodes and agents that are down, and says whether these are all of the cluster's agents. */
 export function absentAgents(cluster: ConsoleCluster | undefined): { names: string[]; isAll: boolean } {
   const { down = [] } = (cluster && outageOf(cluster)) ?? {};
   const names = down.filter((name) => !name.includes('/') || name.endsWith('/mesos-agent'));
@@ -80,7 +80,10 @@ export function nodeServing({ nodes }: ConsoleCluster, origin: string): ConsoleN
   );
 }
 
-/** Whether the console there reaches none of the nodes that may run: they are down, or its own node is cut off. */
+/**
+ * Whether the console at this origin reaches none of the nodes that should be running: they are down, or its own node
+ * is cut off.
+ */
 export function isAlone(cluster: ConsoleCluster, origin: string): boolean {
   const self = nodeServing(cluster, origin);
   const others = cluster.nodes.filter(

@@ -19,12 +19,21 @@ export interface Step {
 
 export function stepsOf({ steps, currentStep }: Pick<DeploymentInfo, 'steps' | 'currentStep'>): Step[] {
   return steps.map(({ actions }, i) => ({
-    state: i + 1 < currentStep ? 'done' : i + 1 === currentStep ? 'now' : 'later',
+    state: classifyStep(i + 1, currentStep),
     actions: actions.map(({ action, app, pod }) => ({ verb: verbs[action] ?? action, id: app ?? pod ?? '' })),
   }));
 }
 
-/** How many instances are up of an app's current definition, healthy if that is checked, and of earlier ones. */
+/** Marathon counts steps from 1. */
+function classifyStep(step: number, currentStep: number): Step['state'] {
+  if (step < currentStep) return 'done';
+  return step === currentStep ? 'now' : 'later';
+}
+
+/**
+ * Counts an app's running instances: `now` those of the current definition that pass any health checks, `old` those of
+ * earlier definitions.
+ */
 export function generationsOf(app: AppInfo | undefined): { now: number; old: number } | undefined {
   if (!app) return undefined;
   const up = (app.tasks ?? []).filter(({ state }) => state === 'TASK_RUNNING');
@@ -50,7 +59,10 @@ export function endedBy(event: MarathonEvent): Ended | undefined {
   return { id: event.id, at: event.timestamp, good: event.eventType === 'deployment_success', ids: [...new Set(ids)] };
 }
 
-/** @param ids of the deployments that lock something */
+/**
+ * Explains that the deployments with these ids block a change.
+ * @param ids of the deployments that lock something
+ */
 export function describeLock(ids: readonly string[], deployments: readonly DeploymentInfo[]): string {
   const locking = deployments.filter(({ id }) => ids.includes(id));
   const changed = locking.flatMap(({ affectedApps, affectedPods }) => [...affectedApps, ...affectedPods]);

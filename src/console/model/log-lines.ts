@@ -36,8 +36,8 @@ export function appendText(log: LogLines, text: string): LogLines {
 }
 
 /**
- * Continues a log with what was read again after a pause, from some line of it on.
- * @returns the log itself until all that it has was read again; only the new lines if there is a gap between them
+ * Merges a log with the lines that were read after reconnecting, which usually overlap its end.
+ * @returns the log unchanged while the new lines only repeat it; only the new lines if there is a gap between the two
  */
 export function rejoin(log: LogLines, again: LogLines): LogLines {
   const from = log.lines.findIndex((_, i) =>
@@ -71,7 +71,7 @@ export function findLines(lines: readonly LogLine[], searched: string): number[]
   return lines.flatMap(({ text }, i) => (text.toLowerCase().includes(wanted) ? [i] : []));
 }
 
-/** Splits a text so that every second piece is a match. */
+/** Splits a text so that the parts at odd indexes are the matches. */
 export function splitMatches(text: string, searched: string): string[] {
   if (searched === '') return [text];
   const [inText, wanted] = [text.toLowerCase(), searched.toLowerCase()];

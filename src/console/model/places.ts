@@ -1,9 +1,14 @@
+// Mesos reports the tasks of a dead node as unreachable only after a timeout. The console sees sooner that a node is
+// down, so these functions show its tasks as Mesos will report them.
 import { type FindPlace, isThere, type Place } from '../../apps/troubles/lost-nodes.ts';
 import type { ConsoleNode } from '../../protocols/console.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 
-/** The console can't know the state of nodes that are containers, but whether their services answer. */
+/**
+ * Decides whether a node is down. The state of a node that is a container is unknown, so it is down if none of its
+ * services responds.
+ */
 export function placeOf({ name, address, state, services }: ConsoleNode): Place {
   return { name, address, down: state === undefined ? isSilent({ services }) : state !== 'running' };
 }

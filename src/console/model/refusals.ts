@@ -2,7 +2,7 @@ import type { OfferRefusal, UnusedOffer } from '../../protocols/marathon/types.t
 
 type Demand = Readonly<Record<'cpus' | 'mem' | 'disk' | 'gpus', number>>;
 
-/** Why a node couldn't take an instance, in words. */
+/** Explains why Marathon declined a node's offer. */
 export function describeRefusal({ offer, reason }: UnusedOffer, wanted: Demand): string {
   const lack = (name: keyof Demand, unit: string) => {
     const free = offer.resources.reduce((sum, each) => sum + (each.name === name ? (each.scalar ?? 0) : 0), 0);

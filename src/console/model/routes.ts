@@ -41,7 +41,7 @@ export type Route =
   /** `item`: a path of ZooKeeper, or a service as `node-1/marathon`. */
   | { page: 'internals'; section: Section; item?: string };
 
-/** The names of these pages in the original interfaces of Marathon and Mesos. */
+/** Maps the names of tabs in upstream Marathon's web interface to the console's, so that its links work. */
 const originalTabs: Readonly<Record<string, AppTab>> = {
   configuration: 'definition',
   debug: 'tasks',

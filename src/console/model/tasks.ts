@@ -1,3 +1,4 @@
+// Merges what Marathon and Mesos know about tasks into the rows that the page shows.
 import { shortId } from '../../apps/deployments/instance-progress.ts';
 import { describeEnd, isCurrent } from '../../apps/troubles/cause.ts';
 import { ends } from '../../apps/troubles/lost-nodes.ts';
@@ -31,7 +32,7 @@ export interface TaskRow {
   readonly live: boolean;
   /** How it ended, such as `exited with 3`. */
   readonly end: string | undefined;
-  /** Of the executor that runs it, and the folder in its sandbox that is the task's own. */
+  /** The id of the task's executor. `folder` is the task's own folder in that executor's sandbox. */
   readonly executorId: string;
   readonly folder: string;
 }
@@ -43,6 +44,16 @@ export interface MesosTask {
   readonly slave_id: string;
   readonly state: string;
   readonly statuses: readonly { readonly state: string; readonly timestamp: number; readonly message?: string }[];
+}
+
+/** Lists the tasks of the app or the pod, whichever exists. */
+export function listTaskRows(
+  app: AppInfo | undefined,
+  pod: PodStatus | undefined,
+  remembered: readonly MesosTask[] = [],
+): TaskRow[] {
+  if (app) return tasksOfApp(app, remembered);
+  return pod ? tasksOfPod(pod) : [];
 }
 
 /** The tasks of an app: the present ones, then those that have ended, newest first. */
@@ -57,13 +68,13 @@ export function tasksOfApp(app: AppInfo, remembered: readonly MesosTask[]): Task
   const present = new Set(now.map(({ id }) => id));
   const ended = [...byId.values()].filter(({ id, state }) => !present.has(id) && ends.test(state)).map(fromMesos);
   return [
-    // Those of crashing instances keep their places this way.
+    // Sorting by instance keeps the row of a crashing instance in the same position.
     ...now.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
     ...ended.sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0)),
   ];
 }
 
-/** The tasks of all frameworks that Mesos remembers, as `GET_TASKS` answers. */
+/** The master's response to `GET_TASKS`: the tasks of all frameworks that it remembers. */
 export interface MesosTasks {
   readonly get_tasks: {
     readonly tasks?: readonly V1Task[];
@@ -95,7 +106,7 @@ function instanceOf(taskId: string): string {
 
 function endText(state: string, message = ''): string | undefined {
   if (!ends.test(state)) return undefined;
-  // What Mesos says when the agent is back.
+  // Mesos sends this message when the agent of a lost task has returned.
   if (message.startsWith('Executor did not reregister')) return 'lost with its node';
   return state === 'TASK_KILLED' ? undefined : describeEnd(message) || undefined;
 }
@@ -221,7 +232,7 @@ export function lastVersionThatRan(
   const prefix = `${safePath(id)}.`;
   const began = [
     ...tasks.filter(({ state }) => state === 'TASK_RUNNING').map(({ version }) => Date.parse(version ?? '')),
-    // An instance that had to be started again has crashed.
+    // Only first starts count, since an instance that was started again has crashed.
     ...remembered
       .filter((task) => task.id.startsWith(prefix) && task.state === 'TASK_KILLED' && startsOf(task.id) === 1)
       .map((task) => startTimeOf(task) ?? Number.NaN),

@@ -28,12 +28,12 @@ export interface Workload {
   readonly deploying: boolean;
 }
 
-export function workloadOfApp(app: AppInfo, trouble: Trouble | undefined, findPlace: FindPlace): Workload {
+export function workloadOfApp(app: AppInfo, diagnosis: Trouble | undefined, findPlace: FindPlace): Workload {
   const there = (app.tasks ?? []).filter(isThere);
   return {
     id: app.id,
     pod: false,
-    condition: conditionOf(trouble, isWell(app), app.instances),
+    condition: conditionOf(diagnosis, isWell(app), app.instances),
     instances: app.instances,
     running: app.tasksRunning ?? 0,
     healthy: (app.healthChecks ?? []).length > 0 ? (app.tasksHealthy ?? 0) : undefined,
@@ -51,8 +51,8 @@ export function needsAttention({ condition }: Pick<Workload, 'condition'>): bool
   return condition === 'failing' || condition === 'waiting';
 }
 
-function conditionOf(trouble: Trouble | undefined, settled: boolean, instances: number): Condition {
-  switch (trouble?.kind) {
+function conditionOf(diagnosis: Trouble | undefined, settled: boolean, instances: number): Condition {
+  switch (diagnosis?.kind) {
     case 'ended':
     case 'unhealthy':
       return 'failing';
@@ -67,7 +67,7 @@ function conditionOf(trouble: Trouble | undefined, settled: boolean, instances: 
   }
 }
 
-export function workloadOfPod(pod: PodStatus, trouble: Trouble | undefined, findPlace: FindPlace): Workload {
+export function workloadOfPod(pod: PodStatus, diagnosis: Trouble | undefined, findPlace: FindPlace): Workload {
   const { id, spec, status, instances } = pod;
   const { cpus, mem } = demandOfPod(pod);
   const wanted = spec.scaling.instances;
@@ -75,7 +75,7 @@ export function workloadOfPod(pod: PodStatus, trouble: Trouble | undefined, find
   return {
     id,
     pod: true,
-    condition: conditionOf(trouble, status === 'STABLE' && whole.length === wanted, wanted),
+    condition: conditionOf(diagnosis, status === 'STABLE' && whole.length === wanted, wanted),
     instances: wanted,
     running: whole.length,
     healthy: undefined,
@@ -94,7 +94,7 @@ function namesOf(nodes: readonly string[]): string[] {
   return [...new Set(nodes)].sort();
 }
 
-/** The seconds until the next attempt, some seconds after a trouble was found. */
-export function secondsLeft(trouble: Trouble, seconds: number): number {
-  return trouble.kind === 'ended' ? Math.max(0, trouble.nextTrySeconds - Math.floor(seconds)) : 0;
+/** Computes the seconds until the next launch, `seconds` after the diagnosis was made. */
+export function secondsLeft(diagnosis: Trouble, seconds: number): number {
+  return diagnosis.kind === 'ended' ? Math.max(0, diagnosis.nextTrySeconds - Math.floor(seconds)) : 0;
 }

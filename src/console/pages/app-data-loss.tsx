@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type DataLoss, describeLoss } from '../../apps/trash/loss.ts';
 import { declaredVolumes } from '../../apps/trash/volumes.ts';
 import { trashPath } from '../../protocols/trash.ts';
-import { getJson, RequestError } from '../data/requests.ts';
+import { getJson, isNotFoundOnAgent } from '../data/requests.ts';
 import { apps, cluster, pods } from '../data/store.ts';
 
 /** What removing an app or a pod does to its data; nothing if it has no persistent volumes. */
@@ -17,8 +17,8 @@ export function DataLossNote({ id }: { id: string }) {
     const leaving = new AbortController();
     for (const agent of new Set(agents))
       getJson(`agents/${agent}${trashPath}`, leaving.signal).catch((error: unknown) => {
-        // The console's own 404, for an agent that the master doesn't list, has another text.
-        const isOlder = error instanceof RequestError && error.status === 404 && !/no agent/.test(error.message);
+        // Agents of older releases have no trash, and so no such route.
+        const isOlder = isNotFoundOnAgent(error);
         if (!leaving.signal.aborted) setAsked((fate) => (isOlder || fate === 'older' ? 'older' : 'later'));
       });
     return () => leaving.abort();
@@ -28,6 +28,7 @@ export function DataLossNote({ id }: { id: string }) {
   return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
 }
 
+/** What happens to the data, if that is known without querying the agents. */
 function knownFate(isOnRootDisk: boolean): DataLoss['fate'] | undefined {
   const { target, nodes = [] } = cluster.value ?? {};
   if (target !== undefined) return 'target';

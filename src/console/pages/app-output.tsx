@@ -2,14 +2,14 @@ import { sandboxOf } from '../data/sandbox.ts';
 import { apps, frameworkId, pods } from '../data/store.ts';
 import { useAllOutput } from '../data/written.ts';
 import { allLines } from '../model/log-lines.ts';
-import { tasksOfApp, tasksOfPod } from '../model/tasks.ts';
+import { listTaskRows } from '../model/tasks.ts';
 import { LogView } from '../parts/log-view.tsx';
 
 /** The output of all instances in one stream. */
 export function OutputTab({ id }: { id: string }) {
   const [app, pod] = [apps.value.get(id), pods.value.get(id)];
   const framework = frameworkId.value;
-  const tasks = app ? tasksOfApp(app, []) : pod ? tasksOfPod(pod) : [];
+  const tasks = listTaskRows(app, pod);
   const sources = tasks.flatMap(({ id: task, name, agentId, executorId, folder, live }) =>
     agentId === undefined || framework === undefined
       ? []

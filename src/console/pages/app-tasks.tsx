@@ -6,12 +6,12 @@ import { apps, pods, troubles } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
-import { type MesosTask, type TaskRow, tasksOfApp, tasksOfPod } from '../model/tasks.ts';
+import { listTaskRows, type MesosTask, type TaskRow } from '../model/tasks.ts';
 import { Loading } from '../parts/loading.tsx';
 import { now } from '../parts/time.tsx';
 import { TaskPanel } from '../task/task-panel.tsx';
 
-/** How many instances are listed that are gone; the others have only their own URLs. */
+/** At most this many former instances are listed. The others can only be reached by their URLs. */
 const shownGone = 3;
 
 interface TasksTabProps {
@@ -26,13 +26,11 @@ interface TasksTabProps {
 export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
   const app = apps.value.get(id);
   const pod = pods.value.get(id);
-  const rows = app ? tasksOfApp(app, remembered ?? []) : pod ? tasksOfPod(pod) : [];
+  const rows = listTaskRows(app, pod, remembered);
   const present = new Set(app ? (app.tasks ?? []).map((task) => task.id) : rows.map((row) => row.id));
   const instances = rows.filter((row, i) => rows.findIndex(({ instance }) => instance === row.instance) === i);
-  const [here, gone] = [true, false].map((is) => instances.filter((row) => present.has(row.id) === is)) as [
-    TaskRow[],
-    TaskRow[],
-  ];
+  const here = instances.filter((row) => present.has(row.id));
+  const gone = instances.filter((row) => !present.has(row.id));
   const selected = useSelected(id, rows, here, chosen);
   const shown = [...here, ...gone.slice(0, shownGone)];
   if (selected && !shown.some(({ instance }) => instance === selected.instance)) shown.push(selected);
@@ -67,8 +65,8 @@ export function TasksTab({ id, remembered, chosen, view }: TasksTabProps) {
 }
 
 /**
- * The task that the reader has chosen, or else the one that explains most. That one stays for as long as its instance
- * is there, so that nobody loses what they read when a task ends.
+ * Selects the task that the user has chosen, or else the one that best explains a problem. An automatic selection stays
+ * while its instance exists, so that the output doesn't vanish when a task ends.
  */
 function useSelected(id: string, rows: readonly TaskRow[], here: readonly TaskRow[], chosen: string | undefined) {
   const last = useRef<TaskRow>(undefined);
@@ -83,8 +81,8 @@ function useSelected(id: string, rows: readonly TaskRow[], here: readonly TaskRo
 }
 
 function explainingTask(id: string, rows: readonly TaskRow[]): TaskRow | undefined {
-  const trouble = troubles.value.get(id);
-  const culprit = trouble?.kind === 'ended' ? rows.find((row) => row.id === trouble.taskId) : undefined;
+  const diagnosis = troubles.value.get(id);
+  const culprit = diagnosis?.kind === 'ended' ? rows.find((row) => row.id === diagnosis.taskId) : undefined;
   return culprit ?? rows.find((row) => row.healthy === false) ?? rows[0];
 }
 
@@ -137,9 +135,9 @@ function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[
 }
 
 function State({ id, row }: { id: string; row: TaskRow }) {
-  const trouble = troubles.value.get(id);
-  // Nothing is green before it has done better than last time.
-  const isRetry = row.live && trouble?.kind === 'ended' && trouble.taskId.startsWith(`${row.instance}.`);
+  const diagnosis = troubles.value.get(id);
+  // A restarted task of a crashing instance isn't shown as healthy until its diagnosis is gone.
+  const isRetry = row.live && diagnosis?.kind === 'ended' && diagnosis.taskId.startsWith(`${row.instance}.`);
   const state = isRetry ? 'trying again' : stateOf(row);
   return (
     <span class={`condition ${isRetry ? 'waiting' : toneOf(row)}`} title={state}>

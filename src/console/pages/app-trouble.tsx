@@ -26,42 +26,42 @@ interface TroubleProps {
 
 /** Why an app doesn't run, with the last output of its latest task, and what can be done about it. */
 export function TroublePanel({ id, remembered }: TroubleProps) {
-  const trouble = troubles.value.get(id);
-  if (!trouble || toneOf(trouble) === 'starting') return null;
-  return <Panel id={id} remembered={remembered} trouble={trouble} />;
+  const diagnosis = troubles.value.get(id);
+  if (!diagnosis || toneOf(diagnosis) === 'starting') return null;
+  return <Panel id={id} remembered={remembered} diagnosis={diagnosis} />;
 }
 
-function Panel({ id, remembered, trouble }: TroubleProps & { trouble: FoundTrouble }) {
+function Panel({ id, remembered, diagnosis }: TroubleProps & { diagnosis: FoundTrouble }) {
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
-  const lines = trouble.kind === 'ended' ? trouble.lines : [];
+  const lines = diagnosis.kind === 'ended' ? diagnosis.lines : [];
   return (
-    <section ref={box} class={`why ${toneOf(trouble)}`} aria-label="Why it doesn’t run as it should">
+    <section ref={box} class={`why ${toneOf(diagnosis)}`} aria-label="Why it doesn’t run as it should">
       <p>
-        <Why trouble={trouble} />
+        <Why diagnosis={diagnosis} />
       </p>
       {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
-      {app && trouble.kind === 'unplaced' && <Refusals app={app} />}
+      {app && diagnosis.kind === 'unplaced' && <Refusals app={app} />}
       <div class="line">
         <a class="button small" href={formatRoute({ page: 'app', id, tab: 'definition' })}>
           Edit the definition
         </a>
-        {trouble.kind === 'ended' && (
+        {diagnosis.kind === 'ended' && (
           <button
             type="button"
             class="button small"
-            disabled={trouble.nextTrySeconds === 0}
+            disabled={diagnosis.nextTrySeconds === 0}
             onClick={() => perform(`${id} is tried now`, () => tryNow(id))}
           >
             Try now
           </button>
         )}
         {app && <GoBack app={app} remembered={remembered} />}
-        {trouble.kind === 'ended' && (
+        {diagnosis.kind === 'ended' && (
           <span class="soft count">
-            <NextTry trouble={trouble} />
-            <CrashCount id={id} trouble={trouble} />
+            <NextTry diagnosis={diagnosis} />
+            <CrashCount id={id} diagnosis={diagnosis} />
           </span>
         )}
       </div>
@@ -70,17 +70,23 @@ function Panel({ id, remembered, trouble }: TroubleProps & { trouble: FoundTroub
 }
 
 /** The crashes of all instances of the current version, as the Activity page and `devcluster apps` count them. */
-function CrashCount({ id, trouble: { taskId, starts } }: { id: string; trouble: { taskId: string; starts: number } }) {
+function CrashCount({
+  id,
+  diagnosis: { taskId, starts },
+}: {
+  id: string;
+  diagnosis: { taskId: string; starts: number };
+}) {
   const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
   const path = `marathon${activityRequest({ app: id, type: 'crash' })}`;
-  // A target's Marathon is only asked for its own API.
+  // A remote target's Marathon has no activity log, so it isn't requested.
   const isTarget = cluster.value?.target !== undefined;
   const { value } = useResource(async (signal) => (isTarget ? undefined : getJson<Activity>(path, signal)), [taskId]);
   const crashes = definition && value && restartsOf(definition, value);
   return <>{crashes ? plural(crashes.count, 'crash', 'crashes') : starts > 1 && `start ${starts}`}</>;
 }
 
-/** Keeps what follows an element in its place when its content gets smaller for a moment. */
+/** Keeps an element from shrinking, so that the content below doesn't jump when its text is briefly shorter. */
 function useKeptHeight(box: { readonly current: HTMLElement | null }): void {
   const kept = useRef({ width: 0, height: 0 });
   useLayoutEffect(() => {

@@ -43,7 +43,7 @@ export function AppPage({ route }: { route: AppRoute }) {
   );
   if (!loaded.value) return <LoadingFromMarathon what={id} />;
   if (!workload) return <Missing id={id} />;
-  // The page does without, if Mesos doesn't tell.
+  // If Mesos can't be read, the page shows no ended tasks.
   const tasks = remembered ?? (error === undefined ? undefined : []);
   return (
     <div class="page app-page">
@@ -68,7 +68,7 @@ export function AppPage({ route }: { route: AppRoute }) {
   );
 }
 
-/** An app that the page doesn't know; it may have been created this moment. */
+/** Shown for an unknown app. It fetches the app first, since the app may have just been created. */
 function Missing({ id }: { id: string }) {
   const { value: isAsked } = useResource(async () => {
     await refresh({ ids: new Set([id]) });
@@ -90,7 +90,7 @@ function Heading({ workload }: { workload: Workload }) {
   const app = apps.value.get(id);
   const address = app && addressOf(app);
   const name = nameInDns(id);
-  const trouble = troubles.value.get(id);
+  const diagnosis = troubles.value.get(id);
   return (
     <>
       <header>
@@ -117,9 +117,9 @@ function Heading({ workload }: { workload: Workload }) {
             {address.replace(/^http:\/\/|\/$/g, '')} ↗
           </a>
         )}
-        {trouble && toneOf(trouble) === 'starting' && (
+        {diagnosis && toneOf(diagnosis) === 'starting' && (
           <span class="soft">
-            <Why trouble={trouble} />
+            <Why diagnosis={diagnosis} />
           </span>
         )}
       </p>

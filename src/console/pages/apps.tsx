@@ -133,7 +133,7 @@ function Toolbar() {
 
 function Conditions({ chosen }: { chosen: readonly Condition[] }) {
   const counts = new Map<Condition, number>();
-  // As many as the list will have with each of them.
+  // Each count is the number of apps that the list would show for that condition, given the other filters.
   for (const each of workloads.value)
     if (matches(each, { ...filter.value, conditions: [] }))
       counts.set(each.condition, (counts.get(each.condition) ?? 0) + 1);
@@ -222,7 +222,7 @@ function GroupRow({ row }: { row: Extract<Row, { kind: 'group' }> }) {
 
 function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
   const { id, condition, instances, running, healthy, cpus, mem, nodes, pod, deploying } = workload;
-  const trouble = troubles.value.get(id);
+  const diagnosis = troubles.value.get(id);
   const all = healthy ?? running;
   return (
     <div class="app-row" role="row">
@@ -237,9 +237,9 @@ function AppRow({ workload, depth }: { workload: Workload; depth: number }) {
       <span role="cell" class={all < instances ? 'short' : ''}>
         {`${all} of ${instances}`}
       </span>
-      {trouble ? (
+      {diagnosis ? (
         <span role="cell" class="reason">
-          <Why trouble={trouble} />
+          <Why diagnosis={diagnosis} />
         </span>
       ) : (
         <>

@@ -10,15 +10,15 @@ const shownAtFirst = 6;
 export function Attention({ group }: { group: string }) {
   const [all, setAll] = useState(false);
   const shown = [...troubles.value.values()]
-    .filter((trouble) => toneOf(trouble) !== 'starting' && isWithin(trouble.app, group))
+    .filter((diagnosis) => toneOf(diagnosis) !== 'starting' && isWithin(diagnosis.app, group))
     .sort((a, b) => toneOf(a).localeCompare(toneOf(b)) || a.app.localeCompare(b.app));
   if (shown.length === 0) return null;
   return (
     <section class="attention" aria-labelledby="attention">
       <h2 id="attention">{shown.length === 1 ? 'One app needs attention' : `${shown.length} apps need attention`}</h2>
       <ul>
-        {shown.slice(0, all ? undefined : shownAtFirst).map((trouble) => (
-          <Item key={trouble.app} trouble={trouble} />
+        {shown.slice(0, all ? undefined : shownAtFirst).map((diagnosis) => (
+          <Item key={diagnosis.app} diagnosis={diagnosis} />
         ))}
       </ul>
       {shown.length > shownAtFirst && !all && (
@@ -30,27 +30,27 @@ export function Attention({ group }: { group: string }) {
   );
 }
 
-function Item({ trouble }: { trouble: FoundTrouble }) {
-  const workload = workloads.value.find(({ id }) => id === trouble.app);
-  const app = { page: 'app', id: trouble.app } as const;
+function Item({ diagnosis }: { diagnosis: FoundTrouble }) {
+  const workload = workloads.value.find(({ id }) => id === diagnosis.app);
+  const app = { page: 'app', id: diagnosis.app } as const;
   return (
-    <li class={toneOf(trouble)}>
+    <li class={toneOf(diagnosis)}>
       <div>
         <a class="condition" href={formatRoute({ ...app, tab: 'tasks' })}>
-          {trouble.app}
+          {diagnosis.app}
         </a>
         <div class="count">
           {workload?.healthy ?? workload?.running ?? 0} of {workload?.instances} up
-          {trouble.kind === 'ended' && ', '}
-          <NextTry trouble={trouble} />
+          {diagnosis.kind === 'ended' && ', '}
+          <NextTry diagnosis={diagnosis} />
         </div>
       </div>
       <p>
-        <Why trouble={trouble} />
+        <Why diagnosis={diagnosis} />
       </p>
       <div class="line actions">
         <a class="button small" href={formatRoute({ ...app, tab: 'tasks' })}>
-          {trouble.kind === 'unplaced' ? 'Look closer' : 'See its output'}
+          {diagnosis.kind === 'unplaced' ? 'Look closer' : 'See its output'}
         </a>
         <a class="button small" href={formatRoute({ ...app, tab: 'definition' })}>
           Edit

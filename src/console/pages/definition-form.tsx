@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { unknownFieldsOf } from '../../protocols/marathon/definition/unknown-fields.ts';
 import type { FieldErrors } from '../../protocols/marathon/types.ts';
+import { isObject } from '../../support/is-object.ts';
 import { jsonFault } from '../../support/json-fault.ts';
 import { drafts } from '../data/drafts.ts';
 import { messageOf, RequestError } from '../data/requests.ts';
@@ -27,7 +27,7 @@ interface DefinitionFormProps {
   action: string;
   /** Whether the text is a template for a new app, which can be saved unchanged. */
   proposed?: boolean;
-  /** The definition as it is at this moment; without it, nobody else can have changed it. */
+  /** Fetches the current definition, to detect changes by others. New apps don't need it. */
   latest?(): Promise<string>;
   /** Saves the text. @returns the page to open then @throws RequestError with the server's reasons */
   onSave(text: string, force: boolean): Promise<Route>;
@@ -54,7 +54,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
   // Changes made elsewhere show up as long as nothing was typed here.
   const [base, setBase] = useState(drafts.get(name)?.base ?? text);
   const [written, setWritten] = useState(drafts.get(name)?.written ?? text);
-  const [refusal, setRefusal] = useState<Refusal>();
+  const [saveError, setRefusal] = useState<Refusal>();
   const [busy, setBusy] = useState(false);
   /** Counts the resets of the editor. */
   const [begun, setBegun] = useState(0);
@@ -65,7 +65,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
     setBegun(begun + 1);
   }
   const write = (next: string) => {
-    // It was about the earlier text.
+    // The error was about the text before this change.
     setRefusal(undefined);
     setWritten(next);
     if (next === base) drafts.delete(name);
@@ -93,7 +93,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
       }
     } catch (error) {
       setRefusal(toRefusal(error, written));
-      // Nobody sees that on another page.
+      // The user has left the form and can't see its error, so show a notice.
       if (route.peek() !== here) add({ tone: 'bad', text: `Your draft of ${name} isn’t saved: ${messageOf(error)}` });
     }
     setBusy(false);
@@ -123,53 +123,71 @@ export function DefinitionForm({ name, text, kind, action, proposed, latest, onS
         )}
         <span class="soft small">Ctrl+Space offers what else there is, Ctrl+S saves</span>
       </header>
-      {refusal && (
-        <div class="refusal" role="alert">
-          <strong>{refusal.message}</strong>
-          {refusal.hint && <p>{refusal.hint}</p>}
-          <ul>
-            {(refusal.existing === undefined ? refusal.fields : []).map(({ path, errors }) => (
-              <li key={path}>
-                <code>{path}</code> {errors.join('; ')}
-              </li>
-            ))}
-          </ul>
-          {refusal.existing !== undefined && (
-            <a href={formatRoute({ page: 'app', id: refusal.existing, tab: 'definition' })}>
-              Change {refusal.existing} instead
-            </a>
-          )}
-          {refusal.theirs !== undefined && <Conflict theirs={refusal.theirs} mine={written} />}
-          <div class="line">
-            {refusal.ignored && (
-              <button type="button" class="button small" onClick={() => save({ ignoring: true })}>
-                {action} all the same
-              </button>
-            )}
-            {(refusal.locked || refusal.theirs !== undefined) && (
-              <button type="button" class="button small" onClick={() => save({ force: true })}>
-                {refusal.locked ? 'Stop that deployment and save' : 'Save mine all the same'}
-              </button>
-            )}
-            {refusal.theirs !== undefined && (
-              <button type="button" class="button small" onClick={() => reset(refusal.theirs ?? text)}>
-                Drop mine
-              </button>
-            )}
-          </div>
-        </div>
+      {saveError && (
+        <SaveErrorPanel saveError={saveError} action={action} written={written} onSave={save} onReset={reset} />
       )}
       <JsonEditor
         key={begun}
         text={written}
         label={`Definition of the ${kind}`}
         // The editor marks ignored fields by itself.
-        errors={refusal && !refusal.ignored ? refusal.fields : noErrors}
+        errors={saveError && !saveError.ignored ? saveError.fields : noErrors}
         app={kind === 'app'}
         onChange={write}
         onSave={() => save()}
       />
     </section>
+  );
+}
+
+interface SaveErrorPanelProps {
+  saveError: Refusal;
+  /** The label of the form's button. */
+  action: string;
+  /** The text in the editor. */
+  written: string;
+  onSave(options: { force?: boolean; ignoring?: boolean }): void;
+  onReset(text: string): void;
+}
+
+/** Explains why the definition wasn't saved, and offers the ways to go on. */
+function SaveErrorPanel({ saveError, action, written, onSave, onReset }: SaveErrorPanelProps) {
+  const { theirs } = saveError;
+  return (
+    <div class="refusal" role="alert">
+      <strong>{saveError.message}</strong>
+      {saveError.hint && <p>{saveError.hint}</p>}
+      <ul>
+        {(saveError.existing === undefined ? saveError.fields : []).map(({ path, errors }) => (
+          <li key={path}>
+            <code>{path}</code> {errors.join('; ')}
+          </li>
+        ))}
+      </ul>
+      {saveError.existing !== undefined && (
+        <a href={formatRoute({ page: 'app', id: saveError.existing, tab: 'definition' })}>
+          Change {saveError.existing} instead
+        </a>
+      )}
+      {theirs !== undefined && <Conflict theirs={theirs} mine={written} />}
+      <div class="line">
+        {saveError.ignored && (
+          <button type="button" class="button small" onClick={() => onSave({ ignoring: true })}>
+            {action} all the same
+          </button>
+        )}
+        {(saveError.locked || theirs !== undefined) && (
+          <button type="button" class="button small" onClick={() => onSave({ force: true })}>
+            {saveError.locked ? 'Stop that deployment and save' : 'Save mine all the same'}
+          </button>
+        )}
+        {theirs !== undefined && (
+          <button type="button" class="button small" onClick={() => onReset(theirs)}>
+            Drop mine
+          </button>
+        )}
+      </div>
+    </div>
   );
 }
 
@@ -191,7 +209,7 @@ function ignoredFields(text: string): FieldErrors[] {
     : [];
 }
 
-/** @param text the refused definition, which is valid JSON */
+/** @param text the rejected definition, which is valid JSON */
 function toRefusal(error: unknown, text: string): Refusal {
   if (!(error instanceof RequestError)) return { message: messageOf(error), fields: noErrors };
   const { message, hint, fields, lockedBy, status } = error;

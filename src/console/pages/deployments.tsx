@@ -88,7 +88,7 @@ function StepItem({ step: { state, actions } }: { step: Step }) {
 
 function Progress({ id }: { id: string }) {
   const workload = workloads.value.find((each) => each.id === id);
-  const trouble = troubles.value.get(id);
+  const diagnosis = troubles.value.get(id);
   if (!workload) return null;
   const { instances } = workload;
   const { now: up, old } = generationsOf(apps.value.get(id)) ?? { now: workload.running, old: 0 };
@@ -100,9 +100,9 @@ function Progress({ id }: { id: string }) {
         {text}
         {old > 0 && `, ${plural(old, 'old one')} still ${old === 1 ? 'runs' : 'run'}`}
       </span>
-      {trouble && (
-        <span class={`step-reason ${toneOf(trouble)}`}>
-          <Why trouble={trouble} />
+      {diagnosis && (
+        <span class={`step-reason ${toneOf(diagnosis)}`}>
+          <Why diagnosis={diagnosis} />
         </span>
       )}
     </>

@@ -77,7 +77,7 @@ function Service({ service: { component, state, leader }, node }: { service: Con
   return (
     <li>
       <a
-        class={`condition ${state === 'down' ? 'bad' : state === 'running' ? 'good' : 'plain'}`}
+        class={`condition ${toneOfService(state)}`}
         href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
       >
         {titleOf(component)}
@@ -86,6 +86,16 @@ function Service({ service: { component, state, leader }, node }: { service: Con
       {leader && <span class="badge busy">leads</span>}
     </li>
   );
+}
+
+function toneOfService(state: ConsoleService['state']): string {
+  if (state === 'down') return 'bad';
+  return state === 'running' ? 'good' : 'plain';
+}
+
+function describeTaskCount(count: number): string {
+  if (loaded.value) return plural(count, 'task');
+  return isMarathonUnavailable.value ? 'Tasks unknown' : 'Loading its tasks…';
 }
 
 const shownApps = 6;
@@ -135,9 +145,7 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
         </p>
       )}
       <p>
-        <strong>
-          {loaded.value ? plural(tasks, 'task') : isMarathonUnavailable.value ? 'Tasks unknown' : 'Loading its tasks…'}
-        </strong>{' '}
+        <strong>{describeTaskCount(tasks)}</strong>{' '}
         {here.slice(0, shownApps).map(({ id, count }) => (
           <a key={id} href={formatRoute({ page: 'app', id, tab: 'tasks' })}>
             {id}
@@ -161,7 +169,7 @@ const actions: Readonly<Record<NodeAction, { title: string; means: string; done:
 
 function offered(node: ConsoleNode): NodeAction[] {
   const { state } = node;
-  // Why a container doesn't answer isn't known.
+  // The console can't tell why a container doesn't respond, so it offers every remedy.
   if (state === undefined && placeOf(node).down) return ['start', 'resume', 'heal'];
   if (state === 'paused') return ['resume', 'kill'];
   if (state === 'partitioned') return ['heal', 'kill'];
@@ -203,7 +211,7 @@ function Faults({ node, known }: { node: ConsoleNode; known: ConsoleCluster }) {
   );
 }
 
-/** The commands for what the page can't do itself. */
+/** Shows the command line for faults that the console can't inject itself. */
 function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
   const { name } = node;
   const possible = offered(node);

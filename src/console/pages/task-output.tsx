@@ -1,9 +1,9 @@
 import { parseTaskId } from '../../protocols/console-activity.ts';
-import { RequestError } from '../data/requests.ts';
+import { isNotFoundOnAgent } from '../data/requests.ts';
 import { browse, sandboxOf } from '../data/sandbox.ts';
 import { apps, frameworkId, pods } from '../data/store.ts';
 import { formatRoute } from '../model/routes.ts';
-import { tasksOfApp, tasksOfPod } from '../model/tasks.ts';
+import { listTaskRows } from '../model/tasks.ts';
 import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import { Output } from '../task/output.tsx';
@@ -16,16 +16,14 @@ export function TaskOutputPage({ agent, task }: { agent: string; task: string })
     async (signal) => {
       if (frameworkId.value === undefined) return undefined;
       return browse(agent, sandbox.path, signal).catch((error: unknown) => {
-        // The console's own 404, for an unknown agent, has a message.
-        if (error instanceof RequestError && error.message === 'Status 404') return [];
+        if (isNotFoundOnAgent(error)) return [];
         throw error;
       });
     },
     [sandbox.path],
   );
   if (frameworkId.value === undefined) return <LoadingFromMarathon what="the output" />;
-  const [info, pod] = [apps.value.get(app), pods.value.get(app)];
-  const present = info ? tasksOfApp(info, []) : pod ? tasksOfPod(pod) : [];
+  const present = listTaskRows(apps.value.get(app), pods.value.get(app));
   const isLive = present.some(({ id, live }) => id === task && live);
   const hasErrors = files?.some(({ path, size }) => path.endsWith('/stderr') && size > 0) ?? false;
   return (

@@ -25,12 +25,15 @@ interface StreamProps {
 
 const pageRows = 200;
 
-/** The last rows, scrolled to the end whenever they change. It asks for a pause as soon as somebody reads or selects. */
+/**
+ * Shows the last rows, and scrolls to the end whenever they change. It calls `onPause` when the user scrolls up, clicks
+ * or focuses a link.
+ */
 export function ActivityStream({ rows, marked, empty, isPaused, onPause, onResume }: StreamProps) {
   const box = useRef<HTMLDivElement>(null);
   const [more, setMore] = useState({ of: rows, count: pageRows, fromEnd: 0 });
   const { count, fromEnd } = isPaused && more.of === rows ? more : { count: pageRows, fromEnd: 0 };
-  /** Where it was scrolled to last, which tells the reader's scrolling from its own. */
+  /** The last position that the component scrolled to, which distinguishes the user's scrolling from its own. */
   const top = useRef(0);
   const scroll = () => {
     if (!box.current) return;

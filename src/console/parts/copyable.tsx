@@ -12,7 +12,7 @@ export function Copyable({ text }: { text: string }) {
         aria-label={`Copy ${text}`}
         onClick={async ({ currentTarget }) => {
           const shown = currentTarget.previousElementSibling as Element;
-          // Browsers allow it only to pages of this machine or by HTTPS. Elsewhere the text is at least selected.
+          // Browsers offer the clipboard only to local pages and over HTTPS. Elsewhere the text is at least selected.
           await navigator.clipboard?.writeText(text).then(
             () => setCopied(true),
             () => {},

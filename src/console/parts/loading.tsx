@@ -1,6 +1,6 @@
 import { isMarathonUnavailable } from '../data/live.ts';
 
-/** Stands in for what is on its way. It appears only if that takes a moment. */
+/** A placeholder for data that is loading. It only becomes visible after a short delay. */
 export function Loading({ what = '' }: { what?: string }) {
   return (
     <p class="empty loading" role="status">
@@ -9,7 +9,7 @@ export function Loading({ what = '' }: { what?: string }) {
   );
 }
 
-/** The same for what comes from Marathon. The bars above the page say why that is unavailable. */
+/** A placeholder for data from Marathon. If Marathon is unavailable, the bars above the page say why. */
 export function LoadingFromMarathon({ what }: { what: string }) {
   if (!isMarathonUnavailable.value) return <Loading what={what} />;
   return (

@@ -114,7 +114,7 @@ function Lines({ lines, label, wrapped, searched, at, skipped }: LinesProps) {
   const oldest = useRef(lines);
   useLayoutEffect(() => {
     const dropped = (lines[0]?.number ?? 0) - (oldest.current[0]?.number ?? 0);
-    // What is being read stays in its place when the oldest lines are dropped.
+    // Compensate for dropped lines, so that the text that the user is reading doesn't move.
     if (dropped > 0 && !following.current && box.current)
       box.current.scrollTop -= topsOf(oldest.current.slice(0, dropped), columns).at(-1) ?? 0;
     oldest.current = lines;

@@ -16,7 +16,7 @@ const notices = signal<readonly Notice[]>([]);
 let count = 0;
 const briefMs = 5000;
 
-// Failures stay until they are read, which they are when their reader goes on to another page.
+// An error notice stays until the user closes it, or until shortly after the user has left the page.
 addEventListener('hashchange', () => {
   for (const { id } of notices.peek()) setTimeout(dismiss, briefMs, id);
 });

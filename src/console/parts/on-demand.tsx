@@ -4,9 +4,9 @@ import { Loading } from './loading.tsx';
 import { useResource } from './use-resource.ts';
 
 /**
- * A large part of the page, such as the editor, whose script is requested when it is first shown. Not for pages:
- * Chromium aborts all requests when Docker creates a network, and they would stay empty.
- * @param name for the message in its place while it can't be loaded
+ * Wraps a large component, such as the editor, so that its script is loaded when it is first shown. Don't use it for
+ * whole pages: Chromium aborts all requests when Docker creates a network, and the page would stay empty.
+ * @param name names the component in the placeholder and the error message
  */
 export function onDemand<P extends object>(name: string, load: () => Promise<ComponentType<P>>): ComponentType<P> {
   let Part: ComponentType<P> | undefined;

@@ -17,7 +17,10 @@ import { add, perform } from './notices.tsx';
 
 const relabelling = `&${definitionRollbackParameter}=true`;
 
-/** Restores a version of an app or pod. A browser can't see the files of one that runs from a folder, and says so. */
+/**
+ * Restores a version of an app or pod. If it runs from a folder, the user is told that the console can't restore its
+ * files.
+ */
 export async function restore(current: StoredVersion, version: string): Promise<void> {
   const { id } = current;
   const isPod = 'containers' in current;

@@ -8,21 +8,21 @@ export function Sentence({ text }: { text: string }) {
   return <>{text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
 }
 
-/** Why an app doesn't run, without what changes with each attempt. */
-export function Why({ trouble: { sentence } }: { trouble: Trouble }) {
+/** Shows why an app doesn't run, without the counts and delays that change with each attempt. */
+export function Why({ diagnosis: { sentence } }: { diagnosis: Trouble }) {
   return <Sentence text={capital(sentence.replace(/ after \d+ starts(?=[,;]|$)|; next try in \d+ s$/g, ''))} />;
 }
 
-/** When an app whose tasks end is started again. */
-export function NextTry({ trouble }: { trouble: FoundTrouble }) {
-  if (trouble.kind !== 'ended') return null;
-  const left = secondsLeft(trouble, trouble.nextTrySeconds > 0 ? (now.value - trouble.foundAt) / 1000 : 0);
+/** Counts down to the next launch of a crashing app. */
+export function NextTry({ diagnosis }: { diagnosis: FoundTrouble }) {
+  if (diagnosis.kind !== 'ended') return null;
+  const left = secondsLeft(diagnosis, diagnosis.nextTrySeconds > 0 ? (now.value - diagnosis.foundAt) / 1000 : 0);
   return <span class="countdown">{left > 0 ? `next try in ${left} s` : 'trying again'}</span>;
 }
 
-export function toneOf(trouble: Trouble): 'failing' | 'waiting' | 'starting' {
-  if (trouble.kind === 'ended' || trouble.kind === 'unhealthy') return 'failing';
-  return trouble.kind === 'unplaced' ? 'waiting' : 'starting';
+export function toneOf(diagnosis: Trouble): 'failing' | 'waiting' | 'starting' {
+  if (diagnosis.kind === 'ended' || diagnosis.kind === 'unhealthy') return 'failing';
+  return diagnosis.kind === 'unplaced' ? 'waiting' : 'starting';
 }
 
 function capital(text: string): string {

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { messageOf, untilAnswered } from '../data/requests.ts';
 
 export interface Resource<T> {
-  /** The last answer; it stays while a newer one is awaited, or if that fails. */
+  /** The last result. It stays while a newer one is loading, or if that fails. */
   value: T | undefined;
   error: string | undefined;
 }

@@ -33,6 +33,11 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
   );
 }
 
+function classOfHealth(result: Task['healthCheckResults'][number] | undefined): string {
+  if (result?.alive) return 'condition good';
+  return result?.lastFailure ? 'condition bad' : 'soft';
+}
+
 export function Details({ row, task, app }: { row: TaskRow; task: Task | undefined; app: AppInfo | undefined }) {
   const facts: [string, string | undefined][] = [
     ['State', formatState(row.state)],
@@ -55,7 +60,7 @@ export function Details({ row, task, app }: { row: TaskRow; task: Task | undefin
             <h3>
               Health check: {check.protocol} {check.command?.value ?? check.path ?? ''}
             </h3>
-            <p class={result?.alive ? 'condition good' : result?.lastFailure ? 'condition bad' : 'soft'}>
+            <p class={classOfHealth(result)}>
               {result?.alive ? 'healthy' : (result?.lastFailureCause ?? 'Not checked yet.')}
             </p>
             <p class="soft">

@@ -12,7 +12,7 @@ type Stream = (typeof streams)[number];
 export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: boolean; failed: boolean }) {
   const written = { stdout: useFile(sandbox, 'stdout', live), stderr: useFile(sandbox, 'stderr', live) };
   const [chosen, choose] = useState<Stream>();
-  /** What was shown first stays, whatever is written to the other stream. */
+  /** The stream that was shown first stays selected, whatever is written to the other one. */
   const first = useRef<Stream>(undefined);
   first.current ??= firstStream(written, failed);
   const stream = chosen ?? first.current ?? 'stdout';
@@ -43,7 +43,10 @@ export function Output({ sandbox, live, failed }: { sandbox: Sandbox; live: bool
   );
 }
 
-/** The stream that says most, once both are known. Programs write to stderr why they ended. */
+/**
+ * Chooses the stream to show first, once both have been read. For a failed task that is stderr, where programs say why
+ * they ended.
+ */
 function firstStream({ stdout, stderr }: Record<Stream, Written>, failed: boolean): Stream | undefined {
   if (!stdout.known || !stderr.known) return undefined;
   if (stderr.log !== noLines && (failed || stdout.log === noLines)) return 'stderr';

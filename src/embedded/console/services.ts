@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { ConsoleSettings } from '../../protocols/console.ts';
+import { unknownAgentCode } from '../../protocols/console-errors.ts';
 import { messageOf, systemCode } from '../../support/errors.ts';
 import { type HttpCall, httpStream, keepsCredentials, redirection } from '../../support/http-client.ts';
 import { HttpError } from '../../support/http-server.ts';
@@ -143,7 +144,10 @@ export function createServices(settings: ConsoleSettings, network: Network): Ser
       if (!addresses.has(id)) await services.agents(call.signal);
       const address = addresses.get(id);
       if (address === undefined)
-        throw new HttpError(404, { message: `The node can't be reached: the leading master has no agent '${id}'` });
+        throw new HttpError(404, {
+          message: `The node can't be reached: the leading master has no agent '${id}'`,
+          code: unknownAgentCode,
+        });
       try {
         return await services.at('The agent', `http://${address}${path}`, call);
       } catch (error) {

@@ -83,7 +83,10 @@ describe("services' own APIs", () => {
     expect((await httpJson(`${url}/api/agents/x-S1/files/browse?path=/a`)).json).toEqual({
       url: '/files/browse?path=/a',
     });
-    expect((await httpJson(`${url}/api/agents/x-S2/files/browse?path=/a`)).status).toBe(404);
+    expect(await httpJson(`${url}/api/agents/x-S2/files/browse?path=/a`)).toMatchObject({
+      status: 404,
+      json: { code: 'UNKNOWN_AGENT' },
+    });
   });
 });
 

@@ -70,7 +70,7 @@ describe('the list of apps', () => {
     expect(all.filter((each) => matches(each, { ...noFilter, ...filter })).map(({ id }) => id)).toEqual(ids);
   });
 
-  it('offers labels that apps share, and none that tell a deployment', () => {
+  it('offers the labels that apps share, but not those that identify a deployment', () => {
     expect(offeredLabels(all)).toEqual(['team=web']);
   });
 });

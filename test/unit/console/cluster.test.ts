@@ -43,7 +43,7 @@ it('nothing is reported about unknown states', () => {
   expect(between(cluster('a', { a: 'running' }), cluster('a', { a: undefined }))).toEqual([]);
 });
 
-it('of a node whose state is unknown, it is reported whether it answers', () => {
+it('reports whether a node responds if its state is unknown', () => {
   const unknown = cluster(undefined, { a: undefined });
   const nodes = unknown.nodes.map((node) => ({
     ...node,
@@ -53,7 +53,7 @@ it('of a node whose state is unknown, it is reported whether it answers', () => 
   expect(between({ ...unknown, nodes }, unknown)).toEqual(['good: a answers again']);
 });
 
-it('a console that reaches no node which may run is alone', () => {
+it('a console is isolated if it reaches none of the nodes that should be running', () => {
   const node = (name: string, state: 'running' | 'down', more: Partial<ConsoleNode> = {}): ConsoleNode => ({
     name,
     address: name,

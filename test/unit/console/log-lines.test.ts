@@ -12,7 +12,7 @@ import {
 const linesOf = (...pieces: string[]) => allLines(pieces.reduce(appendText, noLines)).map(({ text }) => text);
 
 describe('output on the page', () => {
-  it('has the same lines however it is split into pieces', () => {
+  it('has the same lines however it is split into chunks', () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'ü', '\n', ' '), maxLength: 40 });
     fc.assert(
       fc.property(fc.array(text), (pieces) => {
@@ -42,7 +42,7 @@ describe('output on the page', () => {
     expect([log.lines[0]?.number, log.lines.at(-1)?.number]).toEqual([1, 100_000]);
   });
 
-  it('goes on after a pause without a gap and without a line twice, however it is read again', () => {
+  it('continues after reconnecting without missing or repeating a line', () => {
     const text = 'a\na\nb\na\nc\nd\ne\nf';
     fc.assert(
       fc.property(fc.nat(12), fc.nat(5), fc.array(fc.nat(text.length)), (read, since, cuts) => {

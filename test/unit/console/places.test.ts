@@ -16,7 +16,7 @@ const task = (host: string, slaveId: string) =>
 const app = (...tasks: Task[]) =>
   ({ id: '/web', instances: 2, tasks, tasksRunning: 2, tasksHealthy: 2 }) as unknown as AppInfo;
 
-it('what was on a node that is down is lost before Marathon knows that, and the node is the reason', () => {
+it('shows the tasks of a dead node as lost before Marathon does, and names the node as the cause', () => {
   const places = [node('a', '10.0.0.1', { state: 'failed' }), node('b', '10.0.0.2', { state: 'running' })].map(placeOf);
   const find = findPlaceIn(places, new Map());
   const web = app(task('10.0.0.1', 'S1'), task('10.0.0.2', 'S2'));

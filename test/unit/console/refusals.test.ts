@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { describeRefusal } from '../../../src/console/model/refusals.ts';
 import type { UnusedOffer } from '../../../src/protocols/marathon/types.ts';
 
-it('a node that refuses an instance says what it lacks, also in resources of several roles', () => {
+it('says which resources a declined offer lacks, summed over its roles', () => {
   const cpus = (scalar: number, role: string) => ({ name: 'cpus', scalar, role });
   const refusal = {
     offer: { id: 'O1', agentId: 'S1', hostname: 'a', attributes: [], resources: [cpus(0.5, '*'), cpus(0.25, 'db')] },

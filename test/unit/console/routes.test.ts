@@ -19,7 +19,7 @@ it.each<[string, Route]>([
   expect(parseRoute(formatRoute(route))).toEqual(route);
 });
 
-it('what is searched for is in the address, without what is empty', () => {
+it('keeps the search in the URL, and leaves out empty entries', () => {
   const query = { search: 'team=web a&b', state: '' };
   expect(parseQuery(`#/apps${formatQuery(query)}`)).toEqual({ search: 'team=web a&b' });
   expect(formatQuery({ search: '' })).toBe('');
@@ -32,6 +32,6 @@ it.each<[string, Route]>([
   ['#/newapp', { page: 'new' }],
   ['#/agents/S0/frameworks/F', { page: 'internals', section: 'agents', item: 'S0' }],
   ['#/%E0%A4%A', { page: 'apps' }],
-])('%s, an address of the original interfaces or an invalid one, leads to the nearest page', (hash, route) => {
+])('the upstream or invalid address %s leads to the closest page', (hash, route) => {
   expect(parseRoute(hash)).toEqual(route);
 });

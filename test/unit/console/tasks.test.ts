@@ -30,7 +30,7 @@ it('an app has its present tasks, then those that have ended, the newest first',
   ]);
 });
 
-it('a task that was lost with its node says so when that is back', () => {
+it('shows a task as lost with its node after the node has returned', () => {
   const lost = remembered(id(1), 'TASK_FAILED', 10, 11);
   const message = 'Executor did not reregister within 2secs';
   const app = { id: '/shop/web', tasks: [] } as unknown as AppInfo;
