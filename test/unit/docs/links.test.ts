@@ -3,7 +3,15 @@ import { dirname, join, posix } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '../../..');
-const pages = ['', 'docs/', 'docs/guides/', 'docs/development/', 'examples/vitest/', 'examples/production/']
+const pages = [
+  '',
+  'docs/',
+  'docs/guides/',
+  'docs/reference/',
+  'docs/development/',
+  'examples/vitest/',
+  'examples/production/',
+]
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}${name}`))
   .filter((name) => name.endsWith('.md'));
 const textOf = (page: string) => readFileSync(join(root, page), 'utf8').replace(/^```.*?^```/gms, '');
