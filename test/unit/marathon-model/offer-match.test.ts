@@ -46,13 +46,13 @@ const noPorts: Partial<AppDefinition> = { portDefinitions: [] };
 
 function matched(offer: Offer, app: AppDefinition, changes: Partial<MatchContext> = {}): OfferMatch {
   const result = matchOffer(offer, app, context(changes));
-  if (result.kind === 'refused') throw new Error(`refused: ${result.reasons.join()}`);
+  if (result.kind === 'mismatch') throw new Error(`refused: ${result.reasons.join()}`);
   return result;
 }
 
 function reasons(offer: Offer, app: AppDefinition, changes: Partial<MatchContext> = {}) {
   const result = matchOffer(offer, app, context(changes));
-  return result.kind === 'refused' ? result.reasons : 'match';
+  return result.kind === 'mismatch' ? result.reasons : 'match';
 }
 
 describe("an offer doesn't match", () => {
@@ -333,7 +333,7 @@ describe('what is left of an offer', () => {
           let launched = 0;
           for (;;) {
             const match = matchOffer(offer, app, context({ random }));
-            if (match.kind === 'refused') break;
+            if (match.kind === 'mismatch') break;
             expect(portsIn(match.resources).sort()).toEqual([...match.hostPorts].sort());
             taken.push(...portsIn(match.resources));
             offer = remainingOffer(offer, match);

@@ -98,7 +98,7 @@ describe('pods', () => {
     const pod = makePod('/pod');
     expect(resourcesOf(pod)).toEqual({ cpus: 0.4, mem: 128, disk: 11, gpus: 0 });
     expect(match(pod, offer(scalar('cpus', 0.3), scalar('mem', 200), scalar('disk', 100)))).toMatchObject({
-      kind: 'refused',
+      kind: 'mismatch',
       reasons: ['InsufficientCpus'],
     });
   });

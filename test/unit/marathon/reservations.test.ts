@@ -141,10 +141,10 @@ describe('reservations', () => {
       matchOffer(shown, app, { config, placed: [], random: seeded(1), now: 0, pool: { kind: 'reserved', instance } });
     expect(hasVolumesOf(shown, owner)).toBe(true);
     expect(launched(owner)).toMatchObject({ kind: 'match' });
-    expect(launched(other)).toMatchObject({ kind: 'refused' });
+    expect(launched(other)).toMatchObject({ kind: 'mismatch' });
     expect(
       matchOffer(shown, makeApp('/other', { role: 'dev' }), { config, placed: [], random: seeded(1), now: 0 }),
-    ).toMatchObject({ kind: 'refused', reasons: expect.arrayContaining(['UnfulfilledRole']) });
+    ).toMatchObject({ kind: 'mismatch', reasons: expect.arrayContaining(['UnfulfilledRole']) });
   });
 
   test('of decommissioned instances are released, and their volumes are destroyed first', () => {

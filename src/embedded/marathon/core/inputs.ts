@@ -80,13 +80,13 @@ function perform(marathon: Marathon, task: AgendaTask): void {
     case 'scale':
       scaleAll(marathon);
       break;
-    case 'end overdue':
+    case 'kill overdue':
       endOverdue(marathon);
       break;
     case 'expunge':
       expunge(marathon);
       break;
-    case 'give up':
+    case 'mark inactive':
       giveUp(marathon, task.instanceId, task.since);
       break;
   }

@@ -126,7 +126,7 @@ function useOffer(marathon: Marathon, open: OpenOffer, appId: PathId): boolean {
     maintenanceMode: options.maintenanceMode,
     drainingMs: options.drainingMs,
   });
-  if (match.kind === 'refused') {
+  if (match.kind === 'mismatch') {
     noteOfferRefused(marathon, appId, open.offer, match.reasons);
     return false;
   }

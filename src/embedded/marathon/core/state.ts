@@ -239,11 +239,11 @@ interface Appointment {
 }
 
 export type AgendaTask =
-  | { readonly do: 'refill tokens' | 'revive offers' | 'reconcile' | 'scale' | 'end overdue' | 'expunge' }
+  | { readonly do: 'refill tokens' | 'revive offers' | 'reconcile' | 'scale' | 'kill overdue' | 'expunge' }
   | { readonly do: 'end delay'; readonly key: string; readonly delay: Delay }
   | { readonly do: 'repeat kill'; readonly instanceId: string; readonly kill: Kill }
   /** Marks an instance as inactive if it has been unreachable ever `since`. */
-  | { readonly do: 'give up'; readonly instanceId: string; readonly since: Timestamp }
+  | { readonly do: 'mark inactive'; readonly instanceId: string; readonly since: Timestamp }
   | HealthCheckTask
   | ReadinessCheckTask;
 

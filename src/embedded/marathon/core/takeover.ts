@@ -31,7 +31,7 @@ export function takeOver(given: Pick<Marathon, 'options' | 'effects' | 'sources'
   }
   const { options } = marathon;
   schedule(marathon, options.scaleAppsInitialMs, { do: 'scale' });
-  schedule(marathon, overdueInitialMs, { do: 'end overdue' });
+  schedule(marathon, overdueInitialMs, { do: 'kill overdue' });
   schedule(marathon, options.taskLostExpungeInitialMs, { do: 'expunge' });
   reconcileAfter(marathon, options.reconciliationInitialMs);
   return marathon;

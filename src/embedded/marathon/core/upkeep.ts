@@ -87,7 +87,7 @@ export function endOverdue(marathon: Marathon): void {
     log.warn('a reservation took too long', { instance: id });
     forgetInstance(marathon, id);
   }
-  schedule(marathon, overdueMs, { do: 'end overdue' });
+  schedule(marathon, overdueMs, { do: 'kill overdue' });
 }
 
 /** Expunges the instances that have been unreachable for longer than their app's `expungeAfterSeconds`. */
@@ -115,7 +115,7 @@ export function followUnreachable(marathon: Marathon, { before, after }: Instanc
     const since = after.unreachableSince ?? after.since;
     if (strategy && strategy !== 'disabled')
       schedule(marathon, Date.parse(since) + strategy.inactiveAfterSeconds * 1000 - sources.now(), {
-        do: 'give up',
+        do: 'mark inactive',
         instanceId: after.id,
         since,
       });

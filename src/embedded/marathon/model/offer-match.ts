@@ -24,7 +24,7 @@ export interface OfferMatch {
 }
 
 export interface OfferMismatch {
-  readonly kind: 'refused';
+  readonly kind: 'mismatch';
   /** All reasons that were found, in the order in which /v2/queue lists them. The statistics count the first one. */
   readonly reasons: readonly OfferRefusal[];
 }
@@ -222,7 +222,7 @@ export function matchOffer(offer: Offer, app: RunSpec, context: MatchContext): O
   if (wastesGpus(app, offer, context.config)) reasons.add('DeclinedScarceResources');
   if (!ports) reasons.add('InsufficientPorts');
   if (!ports || reasons.size > 0)
-    return { kind: 'refused', reasons: offerRefusals.filter((reason) => reasons.has(reason)) };
+    return { kind: 'mismatch', reasons: offerRefusals.filter((reason) => reasons.has(reason)) };
   return {
     kind: 'match',
     resources: [...disks, ...taken, ...portResources(ports)],
