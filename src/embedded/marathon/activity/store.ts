@@ -1,9 +1,9 @@
 import type { ActivityEntry } from '../../../protocols/marathon/activity.ts';
-import { isObject } from '../../../protocols/marathon/definition/json-check.ts';
 import { safePath } from '../../../protocols/marathon/definition/path-id.ts';
 import type { PathId } from '../../../protocols/marathon/types.ts';
 import type { StateReader } from '../../../protocols/zookeeper/state/access.ts';
 import type { StateWriter } from '../../../protocols/zookeeper/state/writer.ts';
+import { isObject } from '../../../support/is-object.ts';
 import { readDocument } from '../store/tree.ts';
 import type { KnownNode, KnownNodes } from './nodes.ts';
 

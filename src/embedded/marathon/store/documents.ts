@@ -1,6 +1,6 @@
-import { isObject } from '../../../protocols/marathon/definition/json-check.ts';
 import type { PodDefinition } from '../../../protocols/marathon/pods.ts';
 import type { AppDefinition, PathId, TaskFailure, Timestamp } from '../../../protocols/marathon/types.ts';
+import { isObject } from '../../../support/is-object.ts';
 import type { ContainerTask, Instance, InstanceTask } from '../model/instance.ts';
 import type { RunSpec } from '../model/run-spec.ts';
 
