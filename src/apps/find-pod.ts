@@ -8,7 +8,7 @@ export async function findPod(marathon: Pick<MarathonClient, 'pods'>, id: string
   return (await marathon.pods()).find((pod) => pod.id === id)?.spec;
 }
 
-/** The error for an id that nothing has, with the id that was probably meant. */
+/** Adds a "Did you mean" hint to a not-found error, if an app or pod has a similar id. */
 export async function withMeantId(
   marathon: Pick<MarathonClient, 'apps' | 'pods'>,
   id: string,

@@ -1,3 +1,5 @@
+// Runs a one-off command on the cluster, for `devcluster job` and `cluster.run()`. A job bypasses Marathon: this
+// process registers as a Mesos framework, launches one task, and streams its output.
 import { randomUUID } from 'node:crypto';
 import type { FrameworkLink, MasterState, MesosClient, Sandbox } from '../clients/mesos.ts';
 import { noAnswerWithin } from '../clients/timeout.ts';
@@ -27,7 +29,7 @@ export interface Job {
   /** The program and its arguments. May be empty for an image with a default command. */
   command: readonly string[];
   cpus: number;
-  /** MB */
+  /** Memory in megabytes. */
   mem: number;
   image?: string | undefined;
   env: readonly EnvironmentVariable[];
@@ -38,38 +40,40 @@ export const jobDefaults = { cpus: 0.5, mem: 512 } as const;
 
 export interface JobOptions {
   onOutput: OnOutput;
-  /** Called with each reason why no node takes it yet, or why it can't be followed; it follows the words `the job`. */
+  /** Called with each new reason for waiting. The text continues a sentence that starts with "the job". */
   onWaiting: (why: string) => void;
   onStart?: (taskId: string, host: string) => void;
-  /** How long to wait for a node with room, milliseconds. */
+  /** How long to wait for a node with enough free resources. */
   placeWithinMs: number;
-  /** How long to wait for its node if that can't be reached, milliseconds; default: 30 s. */
+  /** How long to wait for the job's node to return after it has become unreachable. The default is 30 s. */
   returnWithinMs?: number;
-  /** Whether a job succeeds although its agent can't be asked for any output, as behind a firewall. */
+  /** Whether the job may succeed without its output if its agent can't be reached at all, as behind a firewall. */
   mayLackOutput?: boolean;
-  /** Ends the task. */
+  /** Aborting this signal kills the task. */
   signal: AbortSignal;
 }
 
 export interface JobEnd {
   taskId: string;
-  /** The command's own; 128 plus the signal's number if a signal ended it, as in a shell. */
+  /** The command's exit code. As in a shell, it is 128 plus the signal's number if a signal ended the command. */
   exitCode: number;
 }
 
-/** How long Mesos keeps the task while this process has no connection: another master may just be taking over. */
+/**
+ * How long Mesos keeps the task while this process is disconnected, for example during a change of the leading master.
+ */
 const failoverSeconds = 30;
 const lookAgainMs = 1000;
-/** Longer than agents wait between SIGTERM and SIGKILL. */
+/** The wait for a killed task is longer than the agents' grace period between SIGTERM and SIGKILL. */
 const killWithinMs = 8000;
-/** Longer than real agents wait before they repeat an update. */
+/** The wait for an agent's final update is longer than the interval at which upstream agents repeat updates. */
 const tellWithinMs = 15_000;
 
 /**
- * Runs a command on the cluster through Mesos' public scheduler API, as a framework of its own, which is removed
- * afterwards.
- * @throws DevclusterError deployment / JOB_NOT_PLACED if no node takes it, JOB_NOT_RUN if Mesos couldn't run it,
- *   JOB_OUTPUT_LOST if it succeeded but not all of its output arrived; missing / SERVICE_UNREACHABLE; the signal's reason, when the task has ended
+ * Runs a command on the cluster through Mesos' public scheduler API, and removes its framework afterwards. If the
+ * signal aborts, the task is killed and the signal's reason is thrown.
+ * @throws DevclusterError JOB_NOT_PLACED if no node has the resources, JOB_NOT_RUN if Mesos couldn't run the command,
+ * JOB_OUTPUT_LOST if it succeeded but some output is missing, or SERVICE_UNREACHABLE
  */
 export async function runJob(mesos: MesosClient, job: Job, options: JobOptions): Promise<JobEnd> {
   const deadline = performance.now() + options.placeWithinMs;
@@ -104,12 +108,15 @@ export async function runJob(mesos: MesosClient, job: Job, options: JobOptions):
     return { taskId, exitCode };
   } finally {
     placed.abort();
-    // A master that doesn't answer removes the framework after its failover timeout.
+    // If the teardown times out, the master removes the framework after its failover timeout.
     await byDeadline(running.close(), closeBy, late).catch(() => {});
   }
 }
 
-/** A loss doesn't end the job, which may be a migration. @returns the error for a loss */
+/**
+ * Streams the task's output. Lost output doesn't stop the job, which may be a migration.
+ * @returns the error to throw later if output was lost
+ */
 async function deliverOutput(mesos: MesosClient, taskId: string, ended: Promise<unknown>, options: JobOptions) {
   let sandbox: Sandbox | undefined;
   try {
@@ -139,7 +146,10 @@ function userOf({ frameworks }: MasterState): string {
   return frameworks.find(({ user }) => user)?.user ?? ownUserName();
 }
 
-/** Never resolves. @throws DevclusterError JOB_NOT_PLACED when the time is up; the signal's reason */
+/**
+ * Reports why the job has no node yet, once per reason. It never resolves.
+ * @throws DevclusterError JOB_NOT_PLACED at the deadline, or the signal's reason
+ */
 async function reportWhyItWaits(
   askState: () => Promise<MasterState>,
   job: Amounts,
@@ -171,13 +181,16 @@ interface RunningJob {
   /** Resolves when the task has started, or ended. */
   started: Promise<{ taskId: string; host: string }>;
   ended: Promise<TaskStatus>;
-  /** Resolves when the task has ended, or takes too long to end. @returns whether it has ended */
+  /**
+   * Kills the task, and waits a limited time for its end.
+   * @returns whether the task has ended
+   */
   kill(): Promise<boolean>;
   /** Removes the framework, with any task that still runs. */
   close(): Promise<void>;
 }
 
-/** Accepts the first offer with enough room, and follows the task. */
+/** Registers the framework, accepts the first offer with enough resources, and follows the task. */
 function startJob(
   mesos: MesosClient,
   job: Job,
@@ -190,11 +203,11 @@ function startJob(
   for (const { promise } of [started, ended]) promise.catch(() => {});
   let frameworkId: string | undefined;
   let launched: { id: string; offer: Offer } | undefined;
-  /** Asks for updates that were missed, as long as a new master doesn't know the agent yet. */
+  /** Repeats the reconciliation after a reconnect, because a new master may not know the agent yet. */
   let asking: NodeJS.Timeout | undefined;
-  /** Gives up a node that can't be reached. */
+  /** Ends the wait for an unreachable node. */
   let leaving: NodeJS.Timeout | undefined;
-  /** Gives up an agent that doesn't tell how the job has ended. */
+  /** Ends the wait for the agent's update with the exit code. */
   let telling: NodeJS.Timeout | undefined;
   const ask = () => {
     // A new master doesn't know the task, but it may know what became of its agent.
@@ -228,7 +241,16 @@ function startJob(
       return;
     }
     const task = { taskId: launched.id, host: launched.offer.hostname };
-    if (state !== 'TASK_UNREACHABLE') {
+    watchReachability(task, status);
+    if (state === 'TASK_RUNNING' || isTerminal(state)) {
+      started.resolve(task);
+      clearInterval(asking);
+    }
+    if (lacksExitCode(status)) telling ??= setTimeout(() => ended.resolve(status), tellWithinMs);
+    else if (isTerminal(state)) ended.resolve(status);
+  };
+  const watchReachability = (task: { taskId: string; host: string }, status: TaskStatus) => {
+    if (status.state !== 'TASK_UNREACHABLE') {
       clearTimeout(leaving);
       leaving = undefined;
     } else if (!leaving) {
@@ -238,12 +260,6 @@ function startJob(
         ended.resolve(status);
       }, returnWithinMs);
     }
-    if (state === 'TASK_RUNNING' || isTerminal(state)) started.resolve(task);
-    if (state === 'TASK_RUNNING' || isTerminal(state)) clearInterval(asking);
-    // A new master may know that the job has ended before its agent has told how, which it does until that is confirmed.
-    const isHearsay = reason === 'REASON_RECONCILIATION' && (state === 'TASK_FAILED' || state === 'TASK_KILLED');
-    if (isHearsay) telling ??= setTimeout(() => ended.resolve(status), tellWithinMs);
-    else if (isTerminal(state)) ended.resolve(status);
   };
   const onEvent = (event: SchedulerEvent) => {
     if (event.type === 'SUBSCRIBED') {
@@ -270,7 +286,7 @@ function startJob(
     async kill() {
       if (!launched) return false;
       const kill = { task_id: { value: launched.id }, agent_id: launched.offer.agent_id };
-      // Without a master, nobody would tell that it has ended.
+      // Without a master, no update would report the task's end, so don't wait for one.
       if ((await link.send({ type: 'KILL', kill })) === 'unsent') return false;
       return Promise.race([ended.promise.then(() => true), sleep(killWithinMs).then(() => false)]);
     },
@@ -284,13 +300,21 @@ function startJob(
   };
 }
 
+/**
+ * Whether the status is a new master's report that the task has failed, which has no exit code. The agent's own update
+ * has one and should follow, because the agent repeats it until it is acknowledged.
+ */
+function lacksExitCode({ reason, state }: TaskStatus): boolean {
+  return reason === 'REASON_RECONCILIATION' && (state === 'TASK_FAILED' || state === 'TASK_KILLED');
+}
+
 function frameworkOf(user: string, id: string | undefined): FrameworkInfo {
   return {
     name: verbatim('devcluster job'),
     user,
     ...(id ? { id: { value: id } } : {}),
     failover_timeout: failoverSeconds,
-    // Without it, an agent ends its tasks when it restarts.
+    // Without checkpointing, an agent kills the framework's tasks when it restarts.
     checkpoint: true,
     roles: ['*'],
     capabilities: [{ type: 'MULTI_ROLE' }, { type: 'PARTITION_AWARE' }],
@@ -329,7 +353,10 @@ const signals: Readonly<Record<string, number>> = {
   Terminated: 15,
 };
 
-/** @throws DevclusterError if it wasn't the command that ended */
+/**
+ * Parses the exit code from the task's final status, which only has it in the message.
+ * @throws DevclusterError JOB_NOT_RUN if the command didn't start or its node was lost
+ */
 function exitCodeOf({ state, message = '', reason }: TaskStatus): number {
   if (state === 'TASK_FINISHED') return 0;
   const [, status] = /exited with status (\d+)/.exec(message) ?? [];

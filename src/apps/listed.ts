@@ -1,3 +1,4 @@
+// Builds the entries of `devcluster apps` from Marathon's apps and pods.
 import type { PodContainerStatus, PodInstanceStatus, PodStatus } from '../protocols/marathon/pods.ts';
 import type { AppInfo, Task } from '../protocols/marathon/types.ts';
 import { unhealthyTasks } from './troubles/cause.ts';
@@ -6,7 +7,7 @@ import type { Trouble } from './troubles/trouble.ts';
 /** An entry of `apps --json`. */
 interface ListedApp {
   id: string;
-  /** Only for pods; their tasks are the containers of their instances. */
+  /** Set only for a pod. A pod's tasks are the containers of its instances. */
   pod?: true | undefined;
   instances: number;
   tasksRunning: number;
@@ -15,32 +16,32 @@ interface ListedApp {
   version: string | undefined;
   deployments: string[];
   tasks: ListedTask[];
-  /** Why it doesn't run as it should. */
+  /** The diagnosis, if the app doesn't run as it should. */
   trouble?: Trouble | undefined;
 }
 
 export interface ListedTask {
   id: string;
-  /** The host at which this machine reaches its ports; if possible, the address of its node. */
+  /** The address at which the host machine reaches the task's ports. Where possible, this is its node's address. */
   host: string | undefined;
-  /** The name of its node; undefined outside a cluster, and where all nodes share an address. */
+  /** The name of the task's node. It is undefined for a remote target, and if all nodes share an address. */
   node?: string | undefined;
   ports: readonly number[];
   state: string;
-  /** undefined without health checks or before the first result. */
+  /** Undefined if the task has no health checks, or no result yet. */
   healthy: boolean | undefined;
 }
 
-/** An app's entry, with further facts for the table. */
+/** An app's JSON entry, with the extra values that the table needs. */
 export interface Listed {
   document: ListedApp;
   /** For an app, its running tasks; for a pod, the instances whose containers all run. */
   instancesRunning: number;
-  /** Whether it has health checks. */
+  /** Whether the app or pod has health checks. */
   checked: boolean;
 }
 
-/** Finds out where a task is, given its host in Marathon. */
+/** Maps the host that Marathon reports for a task to a reachable address and a node name. */
 export type Locate = (host: string, ports: readonly number[]) => Pick<ListedTask, 'host' | 'node'>;
 
 export function listedApp(app: AppInfo, trouble: Trouble | undefined, locate: Locate): Listed {
@@ -74,7 +75,7 @@ function isHealthy(task: Task): boolean | undefined {
   return task.healthCheckResults.every(({ alive }) => alive);
 }
 
-/** @param deployments the running ones */
+/** @param deployments the deployments that are in progress */
 export function listedPod(
   pod: PodStatus,
   trouble: Trouble | undefined,

@@ -1,3 +1,4 @@
+// Stores and validates targets: named remote Marathons that commands can use in place of the local cluster.
 import { chmod } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
@@ -17,7 +18,7 @@ export interface AppTarget {
   credentials?: Credentials;
   /** Path of a file with the certificates to trust, PEM or DER. */
   caFile?: string;
-  /** The URL of the forward proxy through which it is reached. */
+  /** The URL of the forward proxy through which the target is reached. */
   proxy?: string;
 }
 
@@ -27,14 +28,14 @@ export interface TargetList {
   targets: Readonly<Record<string, AppTarget>>;
 }
 
-/** The name for the user's own cluster where a target can be named. */
+/** The reserved target name that means the user's own cluster. */
 export const ownCluster = 'local';
 
 const namePattern = /^[a-z][a-z0-9-]{0,30}$/;
 
 /**
- * `$XDG_CONFIG_HOME/devcluster/targets.json`; it holds passwords, so it is of mode 0600. It isn't in the state folder,
- * because targets outlive `down`.
+ * Returns the path of `$XDG_CONFIG_HOME/devcluster/targets.json`. The file isn't in the state folder, because targets
+ * outlive `down`. It holds passwords, so its mode is 0600.
  */
 export function targetsFile(env: Readonly<Record<string, string | undefined>>): string {
   const config = env.XDG_CONFIG_HOME && isAbsolute(env.XDG_CONFIG_HOME) ? env.XDG_CONFIG_HOME : undefined;
@@ -95,7 +96,10 @@ export function checkTargetUrl(text: string): string {
   return url.href.replace(/\/(v2|ui)?\/*$/, '').replace(/\/+$/, '');
 }
 
-/** Like curl, this takes `host:port` for an `http` URL. @throws DevclusterError usage */
+/**
+ * Validates a proxy's URL. As in curl, `host:port` means an `http` URL.
+ * @throws DevclusterError usage
+ */
 export function checkProxyUrl(text: string): string {
   const url = text.includes('://') ? text : `http://${text}`;
   if (/^http:/i.test(url) && URL.canParse(url)) return url;
@@ -108,15 +112,16 @@ export function checkProxyUrl(text: string): string {
 export function findTarget(list: TargetList, name: string): AppTarget {
   const target = Object.hasOwn(list.targets, name) ? list.targets[name] : undefined;
   if (target) return target;
-  const names = Object.keys(list.targets);
-  const meant = nearest(name, names);
   throw new DevclusterError('notFound', 'NO_SUCH_TARGET', `There is no target '${name}'`, {
-    hint: meant
-      ? `Did you mean ${meant}?`
-      : names.length > 0
-        ? `There is ${names.join(', ')}.`
-        : adaptCommands`Add it with \`devcluster target add ${name} https://marathon.example.com\`.`,
+    hint: hintForUnknownTarget(name, Object.keys(list.targets)),
   });
+}
+
+function hintForUnknownTarget(name: string, known: readonly string[]): string {
+  const meant = nearest(name, known);
+  if (meant) return `Did you mean ${meant}?`;
+  if (known.length > 0) return `There is ${known.join(', ')}.`;
+  return adaptCommands`Add it with \`devcluster target add ${name} https://marathon.example.com\`.`;
 }
 
 /** Whether requests to a URL stay on this machine; host names that might resolve to it don't count. */

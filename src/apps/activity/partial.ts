@@ -12,7 +12,10 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 export const partialNotice =
   "This history is partial: this Marathon only knows each app's last change, scaling and failure.";
 
-/** What Marathon's own API knows. @param apps with their last failures */
+/**
+ * Reconstructs a partial activity log from the standard API, for an upstream Marathon, which keeps no such log.
+ * @param apps the apps, fetched with their last task failures
+ */
 export function partialActivity(apps: readonly AppInfo[], query: ActivityQuery): Activity {
   const entries = apps
     .flatMap(knownOf)

@@ -2,7 +2,7 @@ import type { MarathonClient } from '../../clients/marathon.ts';
 import type { Activity, ActivityQuery } from '../../protocols/marathon/activity.ts';
 import { partialActivity } from './partial.ts';
 
-/** What happened to apps and the cluster; partial if that Marathon keeps no record. */
+/** Fetches the activity log of the apps and the cluster. The result is partial if this Marathon keeps no log. */
 export async function readActivity(
   marathon: Pick<MarathonClient, 'activity' | 'appsWithTasks'>,
   query: ActivityQuery = {},

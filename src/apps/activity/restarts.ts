@@ -6,7 +6,7 @@ import { describeEnd } from '../troubles/cause.ts';
 /** How often tasks of an app's current version have crashed, as `apps --json` prints it. */
 export interface Restarts {
   count: number;
-  /** Whether only the last crash is known, so that there may be more. */
+  /** Whether only the last crash is known, so that `count` may be too low. */
   partial: boolean;
   last: { at: string; cause: string; line?: string; taskId: string };
 }

@@ -1,3 +1,4 @@
+// Formats entries of the activity log for people.
 import type { ActivityEntry, ChangeActivity, CrashActivity } from '../../protocols/marathon/activity.ts';
 import { shortCommit } from '../deployments/restore-plan.ts';
 import { describeEnd } from '../troubles/cause.ts';
@@ -10,7 +11,7 @@ export interface ActivityText {
 }
 
 interface ActivityNames {
-  /** The node of a service, by its `host:port` in the cluster. */
+  /** Returns the name of the node that runs the service at `host:port`. */
   nodeAt(address: string): string | undefined;
   time(at: string): string;
 }
@@ -61,7 +62,7 @@ function describeChange(change: ChangeActivity): ActivityText {
   return { subject: app, text: `${what}${end ?? ''}`, tone: state === 'succeeded' ? 'good' : 'plain' };
 }
 
-/** `40 s`, `5 min`, `3 h`, `2 days`. */
+/** Formats a duration in one unit: `40 s`, `5 min`, `3 h` or `2 days`. */
 export function describeAge(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 120) return `${seconds} s`;

@@ -1,3 +1,5 @@
+// Reads a catalog entry: a folder with the Marathon definition of a service such as Postgres, and an optional
+// README.md.
 import { basename, join, resolve } from 'node:path';
 import * as z from 'zod/mini';
 import { mistakesIn, withSpelling } from '../../config/file.ts';
@@ -9,30 +11,29 @@ import { readTextFile } from '../../support/text-file.ts';
 export type OptionValue = string | number | boolean;
 
 /**
- * The front matter of an entry's README.md: YAML between two lines of `---`. An entry is a folder of Marathon
- * definitions; without that page, the defaults apply.
+ * The front matter of an entry's README.md, which is YAML between two lines of `---`. Without it, the defaults apply.
  */
 const frontMatterSchema = z.strictObject({
-  /** One line, for the list. */
+  /** A one-line description for `catalog list`. */
   summary: z._default(z.string(), ''),
-  /** Where clients connect, as tasks of the cluster see it: `redis://{{host}}:{{options.port}}`. */
+  /** The template of the URL at which tasks connect: `redis://{{host}}:{{options.port}}`. */
   url: z.optional(z.string()),
   /** Options with their defaults; definitions use them as `{{options.NAME}}`. */
   options: z._default(z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])), {}),
-  /** Programs that it needs where tasks are processes of this machine; `{{programs.NAME}}` is the path. */
+  /** The programs that the entry needs with the process runtime. `{{programs.NAME}}` is the path of one. */
   programs: z._default(z.array(z.string()), []),
-  /** Folders to search for these besides the PATH; `*` stands for any name, such as a version. */
+  /** Folders to search for the programs besides the PATH. `*` stands for any name, such as a version. */
   folders: z._default(z.array(z.string()), []),
-  /** The command that installs them. */
+  /** The command that installs the programs. */
   install: z.optional(z.string()),
 });
 
 export interface CatalogEntry extends z.infer<typeof frontMatterSchema> {
   name: string;
   folder: string;
-  /** Whether the folder is deleted after the entry has been read. */
+  /** Whether the folder is a temporary clone, which is deleted after the entry has been read. */
   isCopy?: true;
-  /** The page without its front matter. */
+  /** The text of README.md without its front matter. */
   page: string;
 }
 
@@ -44,10 +45,10 @@ function nameOf(folder: string): string {
   return plain.replace(/[^a-z0-9]+/g, '-').replace(/^-|-$/g, '') || name;
 }
 
-/** Between two lines of hyphens at the beginning, perhaps below a comment; a page may have such lines further on. */
+/** Matches front matter only at the beginning, possibly below an HTML comment, because `---` may occur again later. */
 const frontMatter = /^((?:\s|<!--.*?-->)*---[ \t]*\n)(.*?\n)?---[ \t]*(?:\n|$)/s;
 
-/** @throws DevclusterError usage with file and line of each mistake; notFound where there is no such folder */
+/** @throws DevclusterError usage, with the file and line of each error in the front matter */
 export async function readEntry(folder: string): Promise<CatalogEntry> {
   const file = join(folder, 'README.md');
   const text = await readTextFile(file).catch((error: unknown) => {
@@ -58,7 +59,7 @@ export async function readEntry(folder: string): Promise<CatalogEntry> {
     });
   });
   const [whole = '', above = '', head = ''] = frontMatter.exec(text) ?? [];
-  // Empty lines in place of those above it keep the line numbers correct.
+  // Pad the YAML with empty lines, so that errors have the line numbers of README.md.
   const yaml = readYaml(above.replace(/[^\n]/g, '') + head);
   const value = withSpelling(frontMatterSchema, yaml) ?? {};
   const parsed = yaml.errors.length > 0 ? undefined : frontMatterSchema.safeParse(value);

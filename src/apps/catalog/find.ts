@@ -24,13 +24,16 @@ export interface Finding {
   /** The base of relative paths. */
   cwd: string;
   signal: AbortSignal;
-  /** Where to copy repositories; a killed process leaves its copy there. Default: the system's temporary folder. */
+  /**
+   * The folder for temporary clones, which a killed process leaves behind. The default is the system's temporary
+   * folder.
+   */
   scratch?: string;
 }
 
 /**
- * Reads an entry and passes it on: one of devcluster's own by its name, any other by the path of its folder, or one in
- * a git repository as `https://host/repository.git#branch:folder`, whose copy is removed afterwards.
+ * Reads an entry and calls `use` with it. `text` is the name of a built-in entry, the path of a folder, or a git URL
+ * such as `https://host/repository.git#branch:folder`. A clone is removed afterwards.
  * @throws DevclusterError notFound
  */
 export async function withEntry<T>(

@@ -1,3 +1,4 @@
+// Finds the installed catalog entries, and their URLs, among Marathon's apps.
 import { isResident, usesHostNetwork } from '../../protocols/marathon/definition/normalize.ts';
 import { hostnameOf, isSegment, isWithin, pathErrors } from '../../protocols/marathon/definition/path-id.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
@@ -11,7 +12,7 @@ export const catalogGroup = '/catalog';
 /** Labels that store an entry's details with its apps, so that no other record is needed. */
 export const catalogLabels = {
   entry: 'devcluster.catalog',
-  /** Where clients connect, as tasks of the cluster see it. */
+  /** The URL at which tasks connect to the entry. */
   url: 'devcluster.catalog.url',
   /** The options that were set, as JSON. */
   options: 'devcluster.catalog.options',
@@ -23,11 +24,11 @@ export interface InstalledEntry {
   /** Undefined for apps that weren't added from the catalog. */
   entry: string | undefined;
   options: Options;
-  /** Whether all of it runs as it should. */
+  /** Whether all of the entry's apps are running and healthy. */
   well: boolean;
-  /** Whether removing it deletes data. */
+  /** Whether the entry has persistent volumes. */
   keepsData: boolean;
-  /** Its URLs for this machine and for tasks, while it runs. */
+  /** The entry's URLs for the host machine and for tasks. They are undefined while it doesn't run. */
   urls: { here: string; inCluster: string } | undefined;
   isGroup: boolean;
 }
@@ -46,10 +47,10 @@ export function hostOf(id: string, domain: string): string {
   return `${hostnameOf(id)}.marathon.${domain}`;
 }
 
-/** How to reach tasks. */
+/** What is needed to build the addresses of tasks. */
 interface Reaching {
   domain: string;
-  /** Maps a task's host in the cluster to the one at which this machine reaches the task's ports. */
+  /** Maps a task's host in the cluster to the address at which the host machine reaches its ports. */
   taskHost: (host: string) => string;
 }
 
@@ -69,7 +70,7 @@ export function catalogVariables(apps: readonly AppInfo[], reaching: Reaching): 
   );
 }
 
-/** The variables that {@link catalogVariables} leaves out since no task runs, with the ids of their entries. */
+/** Lists the variables that `catalogVariables` leaves out because their entries have no running task. */
 export function missingVariables(apps: readonly AppInfo[], reaching: Reaching): { name: string; id: string }[] {
   const hasUrl = (id: string) => apps.some((app) => isWithin(app.id, id) && catalogLabels.url in app.labels);
   return installedEntries(apps, reaching).flatMap(({ id, urls }) =>
@@ -82,7 +83,10 @@ function variableOf(id: string): string {
   return `${name.toUpperCase().replace(/\W/g, '_')}_URL`;
 }
 
-/** The entry that is installed at an id. @param apps with their tasks, for the addresses */
+/**
+ * Returns the entry that is installed at an id.
+ * @param apps the apps, fetched with their tasks if URLs are needed
+ */
 export function installedAs(apps: readonly AppInfo[], id: string, reaching?: Reaching): InstalledEntry | undefined {
   const own = apps.filter((app) => isWithin(app.id, id));
   const [first] = own;
@@ -100,14 +104,14 @@ export function installedAs(apps: readonly AppInfo[], id: string, reaching?: Rea
 }
 
 function optionsIn(label = '{}'): Options {
-  // Not written by devcluster.
+  // A label that isn't JSON wasn't written by devcluster, so ignore it.
   return valueOr(() => JSON.parse(label) as Options, {});
 }
 
 /**
- * The addresses behind an entry's URL. If the app declares the URL's port, Mesos has assigned it another one on the
- * node; otherwise, a process listens on that very port. If clients outside need a different port, the app declares it
- * as `outside`.
+ * Resolves an entry's URL to the ports of a running task. If the app declares the URL's port, Mesos has assigned
+ * another port on the node; otherwise a process listens on the URL's port itself. A declared port named `outside` takes
+ * precedence, for apps that serve outside clients on a separate port.
  */
 function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: Reaching): InstalledEntry['urls'] {
   for (const app of apps) {

@@ -5,8 +5,7 @@ import type { CatalogEntry, OptionValue } from './entry.ts';
 export type Options = Readonly<Record<string, OptionValue>>;
 
 /**
- * Converts texts like `mem=512` to values of an entry's options. They have the type of the default, but a number that
- * has another spelling stays text.
+ * Parses settings such as `mem=512` into an entry's options. A value gets the type of the option's default.
  * @throws DevclusterError usage
  */
 export function readOptions({ name, options }: CatalogEntry, settings: readonly string[]): Options {
@@ -29,7 +28,7 @@ export function readOptions({ name, options }: CatalogEntry, settings: readonly 
 
 function parsed(text: string, byDefault: OptionValue, key: string): OptionValue {
   if (typeof byDefault === 'string') return text;
-  // 1.20 may be a version, which isn't 1.2.
+  // Keep a number as text if converting would change its spelling: version 1.20 isn't 1.2.
   if (typeof byDefault === 'number' && /^-?\d+(\.\d+)?$/.test(text))
     return String(Number(text)) === text ? Number(text) : text;
   if (typeof byDefault === 'boolean' && /^(true|false)$/.test(text)) return text === 'true';

@@ -2,7 +2,7 @@ import { tasksAt } from '../../plan/task-address.ts';
 import type { ClusterPlan } from '../../plan/types.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 
-/** Where an entry will run. */
+/** Describes the cluster or remote target on which an entry will run. */
 export interface EntryPlace {
   /** Whether tasks can be containers; otherwise they are processes of this machine. */
   containers: boolean;
@@ -11,17 +11,17 @@ export interface EntryPlace {
   /** Values for `{{cluster.…}}` in definitions. */
   cluster: Readonly<Record<string, unknown>> & {
     domain: string;
-    /** URLs that tasks can reach. */
+    /** The URLs at which tasks can reach Marathon. */
     marathons: readonly string[];
-    /** The host at which the user reaches the ports of tasks; a shell on the node knows `$HOST`. */
+    /** The host at which the user reaches the ports of tasks. It may be `$HOST`, which the task's shell expands. */
     tasksAt: string;
   };
   env: Readonly<Record<string, string | undefined>>;
-  /** The apps that run there. */
+  /** The apps that are already deployed. */
   apps: readonly AppInfo[];
 }
 
-/** The user's own cluster as the place. */
+/** Describes the user's own cluster. */
 export function placeIn(plan: ClusterPlan, env: EntryPlace['env'], apps: readonly AppInfo[]): EntryPlace {
   const { name, domain, nodes, endpoints, runtime } = plan;
   const containers = runtime !== 'process';
@@ -42,7 +42,7 @@ export function placeIn(plan: ClusterPlan, env: EntryPlace['env'], apps: readonl
   };
 }
 
-/** Another Marathon, which runs containers. */
+/** Describes a remote target, which is assumed to run containers. */
 export function placeAt(target: { name: string; url: string }, env: EntryPlace['env'], apps: readonly AppInfo[]) {
   const cluster = { name: target.name, domain: 'mesos', marathons: [target.url], tasksAt: '$HOST' };
   return { containers: true, addresses: [], cluster, env, apps } satisfies EntryPlace;

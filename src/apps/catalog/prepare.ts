@@ -18,10 +18,10 @@ import type { EntryPlace } from './place.ts';
 import { findPrograms } from './programs.ts';
 
 export interface PreparedEntry {
-  /** The id of the app or group that it becomes. */
+  /** The id of the app or group that the entry becomes. */
   id: string;
   definitions: RenderedDefinitions;
-  /** Whether it doesn't exist yet. */
+  /** Whether the entry isn't installed yet. */
   isNew: boolean;
   /** Megabytes of memory, for all of its instances. */
   mem: number;
@@ -31,16 +31,16 @@ export interface PreparedEntry {
 
 /** The user's choices for an entry. */
 export interface EntryWish {
-  /** Its name; default: the entry's own. */
+  /** The name under which to install the entry. The default is the entry's own name. */
   name?: string | undefined;
-  /** Texts like `mem=512`. Earlier settings are kept. */
+  /** Settings such as `mem=512`. Those of an earlier installation are kept. */
   settings?: readonly string[];
 }
 
 /**
- * Prepares an entry's definitions for a place.
- * @throws DevclusterError usage for mistakes in the entry or its options, missing for what the place lacks, conflict if
- *   something else has its name
+ * Renders an entry's definitions for a cluster or target, ready to deploy.
+ * @throws DevclusterError usage for errors in the entry or its options, missing if a program or runtime is missing,
+ * conflict if something else has the entry's name
  */
 export async function prepareEntry(
   entry: CatalogEntry,
@@ -91,20 +91,20 @@ function programsOf(entry: CatalogEntry, { env }: EntryPlace): Record<string, st
   );
 }
 
-/** Of several ways (`apt install x, or brew install x`), on a Mac only Homebrew's. */
+/** Picks Homebrew's command on a Mac from a text such as `apt install x, or brew install x`. Elsewhere it keeps all. */
 function installHere(ways: string | undefined): string | undefined {
   const brew = process.platform === 'darwin' && ways?.split(', or ').find((way) => way.startsWith('brew '));
   return brew || ways;
 }
 
-/** Finds a free port if another program uses the usual one, and reports it. */
+/** Returns the option `port` with the next free port if the entry's default port is taken, and no options otherwise. */
 async function otherPort(
   { options: { port: usual } }: CatalogEntry,
   { addresses, apps }: EntryPlace,
   onOtherPort: (port: number) => void,
 ): Promise<Options> {
   if (typeof usual !== 'number') return {};
-  // Other entries may not listen yet, or be stopped for a while.
+  // A port in another entry's URL counts as taken, even while that entry isn't listening.
   const isPromised = (port: number) => apps.some(({ labels }) => labels[catalogLabels.url]?.includes(`:${port}`));
   const isFree = async (port: number) =>
     !isPromised(port) &&
@@ -143,7 +143,7 @@ function urlOf(template: string, values: { options: Options }, folder: string): 
   return String(renderStrings(template, encoded, join(folder, 'README.md')));
 }
 
-/** The definition file for a runtime, or the one for both. */
+/** Finds the entry's definition file for a runtime, or else the one that serves both runtimes. */
 async function fileOf({ name, folder }: CatalogEntry, runtime: 'docker' | 'process'): Promise<string> {
   const names = await readdir(folder);
   const fits = (stem: string) =>
@@ -160,7 +160,7 @@ async function fileOf({ name, folder }: CatalogEntry, runtime: 'docker' | 'proce
       });
 }
 
-/** The definitions with the id that the entry has here. */
+/** Gives the entry's only app or group the id under which it is installed. */
 function named(definitions: RenderedDefinitions, id: string, { folder, isCopy }: CatalogEntry): RenderedDefinitions {
   const { apps, groups, source } = definitions;
   if (apps.length + groups.length !== 1 || apps.some(isPod))

@@ -18,7 +18,7 @@ export function findPrograms(
   ].filter((place) => isAbsolute(place));
   return Object.fromEntries(
     programs.flatMap((name) => {
-      // Scripts have this ending in releases, but not in packages.
+      // Scripts end in `.sh` in upstream release archives, but not in system packages.
       const path = places.flatMap((place) => [join(place, name), join(place, `${name}.sh`)]).find(isExecutable);
       return path === undefined ? [] : [[name, path]];
     }),

@@ -1,18 +1,15 @@
+// Converts Marathon's responses back to definitions that it accepts in requests.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { answerOnly } from '../../protocols/marathon/app-fields.ts';
+import { isObject } from '../../support/is-object.ts';
 import type { Json } from './template.ts';
 
-type JsonObject = { readonly [key: string]: Json };
-
-/** Fields of answers that Marathon doesn't accept in requests: old forms beside the new ones. */
+/** Fields of responses that Marathon rejects in requests, including legacy fields that duplicate newer ones. */
 const answersOnly = [...answerOnly, 'ports', 'uris'];
 
-const isObject = (value: Json | undefined): value is JsonObject =>
-  value !== null && typeof value === 'object' && !Array.isArray(value);
-
 /**
- * The definitions in an answer of Marathon that was saved: `{"app": …}` of `/v2/apps/ID`, `{"apps": […]}` of `/v2/apps`,
- * or a group. Everything else is returned unchanged.
+ * Extracts the definitions from a saved response of Marathon: `{"app": …}` from `/v2/apps/ID`, `{"apps": […]}` from
+ * `/v2/apps`, or a group. Any other document is returned unchanged.
  */
 export function definitionsInAnswer(document: Json): Json {
   if (Array.isArray(document)) return document.map(definitionsInAnswer);
@@ -42,7 +39,7 @@ export function groupDefinition(answer: GroupInput): GroupInput {
 
 /** The definition that a request would need to restore an app or a pod. */
 export function definitionOf(answer: object): AppInput {
-  // Of a pod, Marathon mostly tells the status.
+  // Most responses about a pod are a status, which has the definition in `spec`.
   if ('spec' in answer && answer.spec) return answer.spec as AppInput;
   return Object.fromEntries(Object.entries(answer).filter(([key]) => !answersOnly.includes(key))) as AppInput;
 }

@@ -1,20 +1,25 @@
+// The `Definitions` of one file, and helpers that classify and list its apps, pods and groups.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
 import { canonical } from '../../protocols/marathon/definition/path-id.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import type { TextPlace } from '../../support/excerpt.ts';
+import { isObject } from '../../support/is-object.ts';
 import type { Json } from './template.ts';
 
-/** What a file holds: apps and pods (one or a list) or a group of them. */
+/** The apps, pods and groups that one file defines. */
 export interface Definitions {
+  /** The file's name, for messages. */
   source: string;
   /**
-   * The folder with the files that its apps may run: its own, or the working tree if they name files elsewhere in it.
+   * The folder whose files the apps may run. It is the definition's own folder, or the whole working tree if the apps
+   * name files elsewhere in the tree.
    */
   sources?: string;
   /**
-   * Finds a value in the file: the definition's position among `apps` or `groups`, and the steps from there.
-   * @param part of the value; if the file has it as it is, the result is the place of its last character
+   * Finds the line and column of a value, given the definition's index among `apps` or `groups` and the path from
+   * there.
+   * @param part a substring of the value; if the file contains it literally, the result points to its last character
    */
   placeOf?: (
     kind: 'apps' | 'groups',
@@ -22,7 +27,7 @@ export interface Definitions {
     steps: readonly (string | number)[],
     part?: string,
   ) => TextPlace | undefined;
-  /** Includes pods; {@link isPod} tells them apart. */
+  /** The apps and the pods, which `isPod` tells apart. */
   apps: AppInput[];
   groups: GroupInput[];
 }
@@ -43,12 +48,7 @@ export function toDefinitions(source: string, document: Json): Definitions {
   const groups: GroupInput[] = [];
   for (const [i, entry] of list.entries()) {
     const place = list.length > 1 ? `${source}, entry ${i + 1}` : source;
-    if (
-      entry === null ||
-      typeof entry !== 'object' ||
-      Array.isArray(entry) ||
-      typeof (entry as { id?: Json }).id !== 'string'
-    ) {
+    if (!isObject(entry) || typeof entry.id !== 'string') {
       throw new DevclusterError('usage', 'NOT_A_DEFINITION', `${place} is not an app definition${whyNot(entry)}`, {
         hint: isForContainers(entry)
           ? adaptCommands(
@@ -66,7 +66,7 @@ export function toDefinitions(source: string, document: Json): Definitions {
   return { source, apps, groups };
 }
 
-/** Whether it is a compose file or a Dockerfile. */
+/** Whether the content is a Compose file or a Dockerfile. */
 function isForContainers(entry: Json): boolean {
   return typeof entry === 'string'
     ? /\bFROM\s/.test(entry)
@@ -77,14 +77,14 @@ function whyNot(entry: Json): string {
   const { message, id } = (entry ?? {}) as { message?: Json; id?: Json };
   if (typeof message === 'string') return `, but an error of a server: ${message}`;
   if (id !== undefined) return ': its "id" has to be text in quotes';
-  const isObject = entry !== null && typeof entry === 'object' && !Array.isArray(entry);
-  if (isObject && 'services' in entry) return ', but a compose file: write an app for each of its services';
-  if (isObject && 'apiVersion' in entry) return ', but a manifest for Kubernetes: write an app for what it runs';
-  const similar = isObject && Object.keys(entry).find((key) => key.toLowerCase() === 'id');
+  const keys = isObject(entry) ? Object.keys(entry) : [];
+  if (keys.includes('services')) return ', but a compose file: write an app for each of its services';
+  if (keys.includes('apiVersion')) return ', but a manifest for Kubernetes: write an app for what it runs';
+  const similar = keys.find((key) => key.toLowerCase() === 'id');
   return similar ? `: write "id", not "${similar}"` : ': an object with an "id" is expected';
 }
 
-/** Marathon would silently keep only the last of them. */
+/** Rejects duplicate ids, because Marathon would silently keep only the last definition. */
 function refuseTwins(source: string, ids: readonly string[]): void {
   if (new Set(ids).size === ids.length) return;
   const twin = ids.find((id, i) => ids.indexOf(id) < i);
@@ -108,7 +108,7 @@ export function appsOfGroup(group: GroupInput, base = ''): Named[] {
   ];
 }
 
-/** @throws DevclusterError usage when there is something else than a list of objects with ids */
+/** @throws DevclusterError usage if the field isn't a list of objects with ids */
 function membersOf(group: GroupInput, kind: 'apps' | 'pods' | 'groups'): AppInput[] {
   const members = (group[kind] ?? []) as AppInput[];
   if (Array.isArray(members) && members.every((each) => typeof each?.id === 'string')) return members;
@@ -147,7 +147,9 @@ export function imagesOf(definition: Readonly<Record<string, unknown>>): string[
   return images.filter((image) => typeof image === 'string');
 }
 
-/** Warnings about apps that several files define, since each replaces what the one before it has deployed. */
+/**
+ * Returns warnings about apps that several files define, because a later file replaces what an earlier one deployed.
+ */
 export function definedAgain(definitions: readonly Definitions[]): string[] {
   const sources = new Map<string, string>();
   return definitions.flatMap((each) =>
@@ -159,7 +161,7 @@ export function definedAgain(definitions: readonly Definitions[]): string[] {
   );
 }
 
-/** The app or pod with another image instead of this one. */
+/** Returns a copy of the app or pod that uses the image `by` in place of `image`. */
 export function replaceImage(definition: AppInput, image: string, by: string): AppInput {
   const { container, containers } = definition as {
     container?: { docker?: { image?: unknown } };
@@ -181,7 +183,8 @@ export function replaceImage(definition: AppInput, image: string, by: string): A
 }
 
 /**
- * Refuses apps and pods with images where tasks are processes, since Marathon would try for ever to start them.
+ * Rejects apps and pods that have an image. Callers use this with the process runtime, where Marathon would retry such
+ * apps forever.
  * @throws DevclusterError missing / NO_CONTAINERS, which names them
  */
 export function refuseImages(definitions: readonly Definitions[]): void {

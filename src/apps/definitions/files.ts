@@ -15,7 +15,7 @@ import { fitTypes } from './fit-types.ts';
 import { isLargeData, refuseLargeData } from './large-yaml.ts';
 import type { Json } from './template.ts';
 
-/** A file as it was written, before handlebars is applied. */
+/** A parsed definition file, before its Handlebars expressions are rendered. */
 export interface DefinitionFile {
   /** For a pipe, its name in messages. */
   path: string;
@@ -28,23 +28,24 @@ const extensions = new Set(['.json', ...yamlExtensions]);
 /** A folder with one of these files is a project, whose other files aren't definitions. */
 export const projectNames = ['marathon.json', 'marathon.yml', 'marathon.yaml'];
 
-/** Files of other programs that are JSON with comments, which is none. */
+/** Configuration files of other programs that may have comments, and so aren't valid JSON. */
 const commented = /^(?:[jt]sconfig\b.*|\.eslintrc)\.json$/i;
 
-/** Emacs marks a file that is being edited by such a link, and macOS keeps a file's attributes beside it on some disks. */
+/** Matches Emacs' lock links (`.#name`), and the attribute files that macOS creates on some disks (`._name`). */
 const besideOther = /^\.[#_]/;
 
 /**
- * Reads Marathon definitions from files and folders, and from standard input if it is named `-`: from a folder,
- * marathon.json (.yml, .yaml) if it has one, otherwise all its JSON and YAML files, by name, but for those of other
+ * Reads Marathon definitions from files, folders, and standard input (`-`). From a folder, it reads marathon.json
+ * (.yml, .yaml) if there is one. Otherwise it reads all JSON and YAML files in order of name, and skips those of other
  * programs.
- * @throws DevclusterError usage: no such file; not JSON or YAML, with the place and the lines around it
+ * @throws DevclusterError usage if a file is missing, or for a syntax error, with its position and the surrounding
+ * lines
  */
 export async function readDefinitionFiles(paths: readonly string[]): Promise<DefinitionFile[]> {
   const read = paths.map(async (path) => {
     const texts = await Promise.all((await filesOf(path)).map(readText));
     const worthParsing = texts.length > 1 ? texts.filter(({ isYaml, text }) => !isYaml || !isLargeData(text)) : texts;
-    // Among other files, one that isn't meant as a definition is only left out.
+    // A large data file is skipped if the folder has other files, and rejected if it is the only candidate.
     const [only, another] = worthParsing.length > 0 ? worthParsing : texts.slice(0, 1);
     if (only?.isYaml && !another) refuseLargeData(only.text, only.path);
     const files = await Promise.all(worthParsing.map(parseFile));
@@ -61,7 +62,7 @@ interface DefinitionText {
   isYaml: boolean;
 }
 
-/** To find a line and column, a file is parsed again, which beyond this many characters takes seconds. */
+/** Finding a line and column parses the file again, which takes seconds for files with more characters than this. */
 const mostLocated = 1 << 20;
 
 async function parseFile({ path, text, isYaml }: DefinitionText): Promise<DefinitionFile> {
@@ -69,7 +70,7 @@ async function parseFile({ path, text, isYaml }: DefinitionText): Promise<Defini
   return { path, document, ...(text.length <= mostLocated && { placeOf: placesIn(text) }) };
 }
 
-/** Whether it is a definition or one with mistakes, such as a missing id, and not a file like package.json. */
+/** Whether a document looks like a definition, even an invalid one, rather than a file such as package.json. */
 function isMeantAsDefinition(document: Json): boolean {
   if (Array.isArray(document)) return document.length === 0 || document.some(isMeantAsDefinition);
   // An empty file may not be saved yet.
@@ -77,7 +78,10 @@ function isMeantAsDefinition(document: Json): boolean {
   return Object.keys(document).some((key) => /^(id|cmd|args|containers?|apps|pods|groups|message)$/i.test(key));
 }
 
-/** Finds values in a file; JSON is read as YAML, whose parser knows where they are. */
+/**
+ * Returns a function that finds the position of a value in the text. JSON is parsed as YAML, whose parser keeps
+ * positions.
+ */
 function placesIn(text: string): Definitions['placeOf'] {
   type Entry = { kind: 'apps' | 'groups'; place: (steps: readonly (string | number)[]) => TextPlace };
   let entries: Entry[] | undefined;
@@ -99,17 +103,17 @@ function placesIn(text: string): Definitions['placeOf'] {
   };
 }
 
-/** The last character of the first `part` from a place on. */
+/** Finds the last character of the first occurrence of `part` at or after a position. */
 function endOf(part: string, text: string, { line, column }: TextPlace): TextPlace | undefined {
   const above = text.split('\n', line - 1).reduce((sum, { length }) => sum + length + 1, 0);
   const at = text.indexOf(part, above + column - 1);
   return at < 0 ? undefined : placeOf(text, at + part.length - 1);
 }
 
-/** Not a path, so that `{{folder}}` is the current one. */
+/** Names a pipe in messages. The name has no slash, so that `{{folder}}` becomes the current folder. */
 const nameOfPipe = (file: string) => (/\d$/.test(file) ? `pipe ${basename(file)}` : 'standard input');
 
-/** In small letters, since some programs save `APP.JSON`. */
+/** Returns the extension in lower case, because some programs save `APP.JSON`. */
 const extensionOf = (name: string) => extname(name).toLowerCase();
 
 async function filesOf(path: string): Promise<string[]> {
@@ -153,18 +157,25 @@ async function readText(file: string): Promise<DefinitionText> {
 
 function parseJson(text: string, file: string): Json {
   const fault = jsonFault(text);
-  if (fault) throw notA('JSON', file, text, placeOf(text, fault.offset), fault.what);
-  return definitionsInAnswer(JSON.parse(text) as Json);
+  if (!fault) return definitionsInAnswer(JSON.parse(text) as Json);
+  const hint = isUnquotedVariable(text, fault.offset) ? shellVariables : undefined;
+  throw syntaxError(file, text, { language: 'JSON', position: placeOf(text, fault.offset), what: fault.what, hint });
+}
+
+/** Whether a shell variable such as `$INSTANCES` stands where JSON expects a name or a value. */
+function isUnquotedVariable(text: string, offset: number): boolean {
+  const previous = text.slice(0, offset).trimEnd().at(-1);
+  return text[offset] === '$' && (previous === undefined || '{[:,'.includes(previous));
 }
 
 /** Several documents are read as one list. */
 async function parseYaml(text: string, file: string): Promise<Json> {
   const { values, errors } = await inTurns(readYamlDocuments(text));
   const [first] = errors;
-  if (first) throw notA('YAML', file, text, first, first.message);
+  if (first) throw syntaxError(file, text, { language: 'YAML', position: first, what: first.message });
   const documents = values.map(({ value, written }) => {
     const spelled = definitionsInAnswer(written as Json);
-    // What needs no quotes in YAML may still be meant as text, such as a port in `env`.
+    // An unquoted scalar may be meant as a string, such as a port in `env`, so restore its original spelling.
     return fitTypes(definitionsInAnswer(value as Json), (misfit) =>
       misfit.wanted === 'string' && misfit.value !== null ? (valueAt(spelled, misfit.path) as Json) : misfit.value,
     );
@@ -172,17 +183,20 @@ async function parseYaml(text: string, file: string): Promise<Json> {
   return documents.length > 1 ? documents.flat() : (documents[0] ?? null);
 }
 
-function notA(language: string, file: string, text: string, place: TextPlace, what: string): DevclusterError {
-  const where = `line ${place.line}, column ${place.column}`;
-  return new DevclusterError(
-    'usage',
-    'NOT_A_DEFINITION',
-    `${file} is not ${language}, ${where}: ${what}\n${excerpt(text, place)}`,
-    {
-      hint: what.endsWith("not '$'")
-        ? shellVariables
-        : adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
-      details: { file, line: place.line, column: place.column, what },
-    },
-  );
+interface SyntaxFault {
+  language: 'JSON' | 'YAML';
+  position: TextPlace;
+  what: string;
+  /** Replaces the general hint. */
+  hint?: string | undefined;
+}
+
+function syntaxError(file: string, text: string, { language, position, what, hint }: SyntaxFault): DevclusterError {
+  const { line, column } = position;
+  const message = `${file} is not ${language}, line ${line}, column ${column}: ${what}\n${excerpt(text, position)}`;
+  return new DevclusterError('usage', 'NOT_A_DEFINITION', message, {
+    hint:
+      hint ?? adaptCommands('Correct the syntax; `devcluster deploy` takes Marathon app definitions in JSON or YAML.'),
+    details: { file, line, column, what },
+  });
 }

@@ -1,14 +1,14 @@
 import { wantedTypes } from '../../protocols/marathon/definition/schema.ts';
 import type { Json } from './template.ts';
 
-/** A number, text or boolean where Marathon wants another type. */
+/** A scalar whose type differs from the type that Marathon expects at its path. */
 export interface Misfit {
   value: null | boolean | number | string;
   wanted: 'string' | 'number' | 'boolean';
   path: readonly (string | number)[];
 }
 
-/** Replaces what has another type than Marathon wants, in an app, a pod, a group or a list of them. */
+/** Replaces each scalar of the wrong type by the result of `replace`, in an app, a pod, a group or a list of them. */
 export function fitTypes(document: Json, replace: (misfit: Misfit) => Json): Json {
   if (Array.isArray(document))
     return document.map((entry, i) => fitTypes(entry, (misfit) => replace({ ...misfit, path: [i, ...misfit.path] })));
@@ -21,7 +21,7 @@ export function fitTypes(document: Json, replace: (misfit: Misfit) => Json): Jso
         Object.entries(value).map(([key, member]) => [key, visit(member as Json, `${place}/${key}`, [...path, key])]),
       );
     const wanted = types.get(place);
-    // Marathon has its own words for other mistakes, such as text in place of a map.
+    // Other errors, such as a string in place of a map, are left for Marathon to report.
     return wanted === undefined || wanted === typeof value ? value : replace({ value: value as null, wanted, path });
   };
   return types.size === 0 ? document : visit(document, '', []);

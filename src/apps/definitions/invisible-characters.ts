@@ -3,8 +3,8 @@ import type { Definitions } from './definition.ts';
 type Steps = readonly (string | number)[];
 
 /**
- * Spaces other than the plain one, line separators, and format characters, with the word before them. Joiners belong to
- * emoji and some scripts, so they only count after ASCII.
+ * Matches an unusual space, a line separator or a format character, with the word before it. Joiners are part of emoji
+ * and some scripts, so they only match after ASCII.
  */
 const invisible = /[\w-]{0,20}((?! )\p{Z}|(?!\p{Join_C}|\p{EComp})\p{Cf}|(?<!\P{ASCII})\p{Join_C})/u;
 
@@ -16,7 +16,9 @@ const names: Readonly<Record<string, string>> = {
   '\ufeff': 'a byte order mark',
 };
 
-/** Warnings about the first character in each command that looks like a space or like nothing, as in copied text. */
+/**
+ * Returns a warning for each command that contains an invisible character, as text copied from a web page often does.
+ */
 export function invisibleCharacters({ source, placeOf, ...definitions }: Definitions): string[] {
   return (['apps', 'groups'] as const).flatMap((kind) =>
     definitions[kind].flatMap((definition, index) =>

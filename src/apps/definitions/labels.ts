@@ -1,12 +1,15 @@
+// Adds the labels that record which source an app was deployed from.
 import type { AppInput, GroupInput } from '../../clients/marathon.ts';
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { canonical } from '../../protocols/marathon/definition/path-id.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
+import { isObject } from '../../support/is-object.ts';
 import type { GitFacts } from '../source/git-facts.ts';
 import { namesPathIn } from '../source/named-paths.ts';
 import { type Definitions, imagesOf } from './definition.ts';
 
-/** Adds the labels to every app and pod; labels in the definition take precedence. */
+/**
+ * Labels every app and pod with its commit, branch and deployment time. The definition's own labels take precedence.
+ */
 export function labelSource(definitions: Definitions, folder: string, git: GitFacts, now: Date): Definitions {
   const labels = {
     [sourceLabels.commit]: git.version,
@@ -14,7 +17,7 @@ export function labelSource(definitions: Definitions, folder: string, git: GitFa
     [sourceLabels.time]: now.toISOString(),
   };
   return mapApps(definitions, (app) => {
-    // Something else than a map is a mistake, which would vanish.
+    // If `labels` isn't a map, leave it for Marathon to reject. Merging would hide the error.
     if (!isObject(app.labels ?? {})) return app;
     const place = namesPathIn(folder, app) && { [sourceLabels.folder]: folder };
     return { ...app, labels: { ...labels, ...place, ...(app.labels as object | undefined) } };
@@ -22,8 +25,8 @@ export function labelSource(definitions: Definitions, folder: string, git: GitFa
 }
 
 /**
- * Adds the label with the content of the image that was built for an app or pod.
- * @param built the contents of built images by their names
+ * Labels an app or pod with the content hash of the image that was built for it.
+ * @param built the content hashes of the built images, by image name
  */
 export function labelImage(app: AppInput, built: ReadonlyMap<string, string>): AppInput {
   const content = imagesOf(app)
@@ -33,7 +36,7 @@ export function labelImage(app: AppInput, built: ReadonlyMap<string, string>): A
   return { ...app, labels: { ...(app.labels as object | undefined), [sourceLabels.image]: content } };
 }
 
-/** The app with the source labels of another one. */
+/** Returns a copy of the app with the source labels of `other`. */
 export function withSourceOf(app: AppInput, other: { readonly labels?: Readonly<Record<string, string>> }): AppInput {
   const labels = { ...(app.labels as Record<string, unknown> | undefined) };
   for (const name of Object.values(sourceLabels)) {
@@ -43,7 +46,9 @@ export function withSourceOf(app: AppInput, other: { readonly labels?: Readonly<
   return { ...app, labels };
 }
 
-/** Changes every app and pod, including those in groups; `id` is as written, `fullId` as in Marathon. */
+/**
+ * Applies `change` to every app and pod, including those in groups. `app.id` is as written, and `fullId` is absolute.
+ */
 export function mapApps<D extends Definitions>(definitions: D, change: (app: AppInput, fullId: string) => AppInput): D {
   const inside = (apps: unknown, group: string) =>
     (apps as AppInput[]).map((app) => change(app, canonical(app.id, group)));

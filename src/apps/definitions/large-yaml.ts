@@ -1,12 +1,13 @@
+// Recognises large YAML files that aren't definitions by their top-level keys, because parsing them would take seconds.
 import { largeYaml, outlineYaml } from '../../config/yaml-outline.ts';
 import { DevclusterError } from '../../support/errors.ts';
 import { toDefinitions } from './definition.ts';
 
 /** Besides its id, a definition has one of these. `spec` is in a pod's status, and `version` restores an app. */
 const contents = ['cmd', 'args', 'container', 'containers', 'apps', 'pods', 'groups', 'spec', 'version'];
-/** An answer of Marathon has no id, but one of these. */
+/** A saved response of Marathon has no id, but one of these keys. */
 const answers = ['app', 'apps'];
-/** Errors name the kind of file by these. */
+/** These keys identify Compose files and Kubernetes manifests in error messages. */
 const otherFormats = ['services', 'apiVersion'];
 const wanted = ['id', ...contents, ...answers, ...otherFormats];
 
@@ -25,7 +26,7 @@ export function isLargeData(text: string): boolean {
 }
 
 /**
- * Refuses a large YAML text whose outline shows that it isn't made of definitions, before the parser spends seconds on it.
+ * Rejects a large YAML text if its top-level keys show that it doesn't hold definitions.
  * @throws DevclusterError usage / NOT_A_DEFINITION
  */
 export function refuseLargeData(text: string, source: string): void {
@@ -34,7 +35,7 @@ export function refuseLargeData(text: string, source: string): void {
   let isData = true;
   for (const { isItem, keys } of outlineYaml(text, wanted)) {
     const place = ++count > 1 || isItem ? `${source}, entry ${count}` : source;
-    // It is refused in the same words as a small file with these keys.
+    // `toDefinitions` throws here, with the same message as for a small file with these keys.
     if (!isNamed(keys)) toDefinitions(place, Object.fromEntries([...keys].map((key) => [key, null])));
     isData &&= !mayDefine(keys);
   }

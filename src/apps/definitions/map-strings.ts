@@ -1,6 +1,6 @@
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
-/** Changes keys, too. */
+/** Applies `change` to every string value and key. Its second argument is the location, such as `/env/PORT`. */
 export function mapStrings(document: Json, change: (text: string, place: string) => Json): Json {
   const visit = (value: Json, place: string): Json => {
     if (typeof value === 'string') return change(value, place);

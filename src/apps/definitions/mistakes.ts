@@ -1,8 +1,9 @@
+// Validates definitions locally by Marathon's own rules, so that errors have a file and line, and nothing is deployed
+// if any file is invalid.
 import { adviceOn, type Force, type MarathonClient } from '../../clients/marathon.ts';
 import { completeApp, completePod, rolesAt } from '../../protocols/marathon/definition/complete.ts';
 import { defaultModelConfig, type ModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { explainErrors, lookUp } from '../../protocols/marathon/definition/explain.ts';
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { isResident } from '../../protocols/marathon/definition/normalize.ts';
 import { canonical, isChildOf, rootPath, safePath, topLevelOf } from '../../protocols/marathon/definition/path-id.ts';
 import { checkPod } from '../../protocols/marathon/definition/pod-schema.ts';
@@ -12,13 +13,14 @@ import { validateChange, validateRoleChange } from '../../protocols/marathon/def
 import type { PodDefinition, PodJson } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppInfo, FieldErrors, GroupInfo, MarathonInfo } from '../../protocols/marathon/types.ts';
 import { DevclusterError } from '../../support/errors.ts';
+import { isObject } from '../../support/is-object.ts';
 import { removedBy } from '../deployments/plan-changes.ts';
 import { definitionsInAnswer } from './answers.ts';
 import { type Definitions, isPod } from './definition.ts';
 import type { Json } from './template.ts';
 import { errorsTogether, findGroup, type Spot } from './together.ts';
 
-/** What Marathon's judgement of a definition depends on besides the definition. */
+/** The state of Marathon that the validity of a definition depends on. */
 interface Surroundings {
   config: ModelConfig;
   /** Top-level groups whose apps must have the group's role. */
@@ -28,11 +30,11 @@ interface Surroundings {
   root: Partial<GroupInfo>;
   /** Apps and pods that exist, by id. */
   existing: ReadonlyMap<string, AppInfo | PodJson>;
-  /** Whether it is accepted that reservations keep their old role. */
+  /** Whether an app with persistent volumes may change its role, although its reservations keep the old one. */
   force: boolean;
 }
 
-/** One mistake, with its place in the file. */
+/** A validation error, with its position in the file. */
 interface Mistake extends FieldErrors {
   file: string;
   line?: number;
@@ -41,12 +43,12 @@ interface Mistake extends FieldErrors {
   reported?: readonly string[];
 }
 
-/** The questions that Marathon is asked before a deployment. */
+/** The parts of Marathon's API that the validation reads. */
 export type MarathonFacts = Pick<MarathonClient, 'info' | 'apps' | 'pods' | 'group'>;
 
 /**
- * Checks all files by Marathon's own rules before any of them is deployed.
- * @throws DevclusterError usage / MARATHON_INVALID with the place of each mistake, and what to write instead
+ * Validates all files before any of them is deployed.
+ * @throws DevclusterError usage / MARATHON_INVALID with the position of each error, and what to write instead
  */
 export async function refuseMistakes(
   marathon: MarathonFacts,
@@ -54,7 +56,7 @@ export async function refuseMistakes(
   { force = false }: Force = {},
 ): Promise<void> {
   const info = await marathon.info();
-  // Earlier releases have other rules, and say themselves what they refuse.
+  // Marathon before 1.9 has other rules, so leave the validation to the server.
   const [, minor] = /^1\.(\d+)/.exec(info.version) ?? [];
   if (Number(minor) < 9) return;
   const surroundings = { ...(await surroundingsOf(marathon, info)), force };
@@ -70,12 +72,14 @@ export async function refuseMistakes(
   });
 }
 
-/** Programs look for Marathon's messages in `errors` or, since 7d0d0a0, for their explanations. */
+/**
+ * Puts both Marathon's messages and our explanations into `errors`, because released versions have had either there.
+ */
 function withReported({ reported = [], ...mistake }: Mistake): Mistake {
   return { ...mistake, errors: [...new Set([...reported, ...mistake.errors])] };
 }
 
-/** Several apps may share a mistake by an alias. */
+/** Removes duplicate errors, which occur when several apps share a field through a YAML alias. */
 function onePerPlace(mistakes: readonly Mistake[]): Mistake[] {
   const byPlace = new Map<string, Mistake>();
   for (const mistake of mistakes) {
@@ -90,7 +94,7 @@ async function surroundingsOf(marathon: MarathonFacts, info: MarathonInfo): Prom
   const [apps, pods, root] = await Promise.all([
     marathon.apps(),
     marathon.pods(),
-    // Not all who may deploy may see the root group.
+    // A user who may deploy isn't always allowed to read the root group.
     marathon.group(rootPath).catch((): Partial<GroupInfo> => ({})),
   ]);
   const { groups = [] } = root;
@@ -139,7 +143,7 @@ function mistakesTogether(definitions: readonly Definitions[], { root, existing 
   );
 }
 
-/** @param enforced whether the definition itself sets this for its top-level group */
+/** @param enforced the `enforceRole` that the file sets for the top-level group, if any */
 function errorsOf(
   definition: Readonly<Record<string, unknown>>,
   base: string,
@@ -157,7 +161,10 @@ function errorsOf(
   return Array.isArray(details) ? details : [{ path: '/', errors: [message] }];
 }
 
-/** An app or a pod with all defaults, or why Marathon refuses it. @param id its absolute id */
+/**
+ * Validates an app or pod as Marathon does, and fills in all defaults.
+ * @param id the definition's absolute id
+ */
 export function complete(
   definition: object,
   id: string,
@@ -171,7 +178,7 @@ export function complete(
 
 const andThen = <A, B>(result: Result<A>, next: (value: A) => Result<B>) => (result.ok ? next(result.value) : result);
 
-/** What Marathon refuses to change about an app that keeps data. */
+/** Finds the changes that Marathon doesn't allow for an existing app with persistent volumes. */
 function errorsOfChange(
   before: AppInfo | PodJson | undefined,
   to: AppDefinition | PodDefinition,
@@ -184,7 +191,7 @@ function errorsOfChange(
     completeApp(app, config, place),
   );
   if (!from.ok) return [];
-  // Where any port will do, the app keeps the one that it has.
+  // Port 0 means any port, so the app keeps its current one.
   const portDefinitions = to.portDefinitions?.map((each, i) => ({
     ...each,
     port: each.port || (from.value.portDefinitions?.[i]?.port ?? 0),
@@ -195,7 +202,7 @@ function errorsOfChange(
   ];
 }
 
-/** Mesos refuses ids of tasks with more characters, since folders are named after them. */
+/** Mesos rejects longer task ids, because it names folders after them. */
 const longestTaskId = 255;
 
 function tooLong(id: string, definition: Readonly<Record<string, unknown>>): FieldErrors[] {
@@ -208,7 +215,7 @@ function tooLong(id: string, definition: Readonly<Record<string, unknown>>): Fie
   return [{ path: '/id', errors: [`it has ${length} characters; with more than ${most}, Mesos refuses the tasks`] }];
 }
 
-/** The id of the first task, but for the path. */
+/** Returns a sample of the suffix that follows the app's path in the id of its first task. */
 const firstTaskId = (container: string) => `.instance-00000000-0000-0000-0000-000000000000.${container}.1`;
 
 function errorsInGroup(

@@ -1,7 +1,9 @@
+// Applies the `patches` of devcluster.yml, which adapt production definitions to the local cluster without editing
+// them.
 import type { ClusterConfig, Patch } from '../../config/types.ts';
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { canonical, rootPath } from '../../protocols/marathon/definition/path-id.ts';
 import { type PathStep, parseFieldPath } from '../../protocols/marathon/field-path.ts';
+import { isObject } from '../../support/is-object.ts';
 import { isGroup, isPod } from './definition.ts';
 import { closeHoles, editField } from './edit-fields.ts';
 import { fitTypes, type Misfit } from './fit-types.ts';
@@ -9,19 +11,19 @@ import type { Json } from './map-strings.ts';
 
 type Definition = Readonly<Record<string, unknown>>;
 
-/** The patches that matched a definition, each with those of its paths that matched a field. */
+/** Maps each patch that matched a definition to its paths that matched a field. */
 export type PatchUsage = Map<Patch, Set<string>>;
 
 /** The patches of a configuration, and where its apps are defined. */
 export interface LocalPatches extends Pick<ClusterConfig, 'patches' | 'apps'> {
   /** The configuration file; the library has none. */
   file?: string | undefined;
-  /** What has already matched in definitions that aren't files. */
+  /** The matches so far in definitions that aren't files. */
   usage?: PatchUsage;
 }
 
 export interface PatchOptions {
-  /** Collects what matched. */
+  /** Receives the patches and paths that matched. */
   usage?: PatchUsage;
   /** Gives a second id by which patches find an app, such as its id with the placeholders filled in. */
   aliasOf?: (id: string) => string;
@@ -104,13 +106,15 @@ function applyPatch(
   return closeHoles(fitted as Definition);
 }
 
-/** Pods have other names for the two fields that a patch for several apps most often sets. */
+/**
+ * Parses a patch's path. For a pod, `instances` and `env` are translated, so that one patch can cover apps and pods.
+ */
 function stepsFor(app: Definition, path: string): PathStep[] {
   const podPath = path.replace(/^instances$/, 'scaling.instances').replace(/^env\b/, 'environment');
   return parseFieldPath(isPod(app) ? podPath : path) ?? [];
 }
 
-/** Gives a value the type that Marathon wants: `env.PORT: 8080` is text, and `cpus: 0.50` is a number. */
+/** Converts a value to the type that Marathon expects: `env.PORT: 8080` is a string, and `cpus: 0.50` is a number. */
 function convertValue({ value, wanted }: Misfit): Json {
   if (value === null) return value;
   if (wanted === 'string') return String(value);

@@ -1,15 +1,15 @@
 import type { Json } from './template.ts';
 
-/** Fields with text for a shell. */
+/** The values of these fields are shell commands. */
 const commandKeys = new Set(['cmd', 'shell', 'value']);
 /** Below these fields, users choose the names, or `value` isn't for a shell. */
 const otherKeys = new Set(['env', 'environment', 'labels', 'parameters']);
-/** Closed quotes, and escaped characters. */
+/** Matches escaped characters and complete quoted strings. A quote that remains after removing them is still open. */
 const closed = /\\.|'[^']*'|"(?:\\.|[^"\\])*"/gs;
 
 /**
- * Replaces `{{folder}}` in commands such as `cd {{folder}} && …`, so that a folder like `/home/anna/My Shop` is one word
- * and nothing in its name is a command. Quotes that are there already are taken into account.
+ * Replaces `{{folder}}` in commands such as `cd {{folder}} && …` by the quoted folder. A path like `/home/anna/My Shop`
+ * then stays one word, and the shell executes no part of it. Quotes around the placeholder are respected.
  */
 export function quoteFolder(document: Json, folder: string): Json {
   if (/^[\p{L}\p{N}/_.,:@%+=-]*$/u.test(folder)) return document;
@@ -18,7 +18,7 @@ export function quoteFolder(document: Json, folder: string): Json {
   const quoted = (before: string) => {
     const [open] = /['"]/.exec(before.replace(closed, '')) ?? [];
     if (open) return open === '"' ? inDouble : inSingle;
-    // The folder's own name stays readable, also for those who look for it in the definition.
+    // Choose quotes that need no escapes where possible, because `namesPathIn` searches definitions for the plain path.
     return folder.includes("'") ? `"${inDouble}"` : `'${folder}'`;
   };
   const inText = (text: string) =>

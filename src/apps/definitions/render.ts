@@ -14,26 +14,29 @@ import { escapeGo, type Json, renderStrings, wordsOf } from './template.ts';
 export interface RenderSources {
   /** Values that are already known. */
   values: Readonly<Record<string, unknown>>;
-  /** Values by the first word of their names. They are only determined for files that use them; `image` is built then. */
+  /**
+   * Expensive values, by the first word of their names. They are only computed for files that use them; computing
+   * `image` builds it.
+   */
   lazy: Readonly<Record<string, (file: string) => Promise<unknown>>>;
-  /** The state of a folder's source, for labels; undefined where there is no repository. */
+  /** Reads a folder's git state, for labels. It returns undefined outside a repository. */
   source: (folder: string) => Promise<GitFacts | undefined>;
-  /** Inserts a secret's value instead of a reference; everyone who can see the app can read it. */
+  /** If set, a secret's value is inserted instead of a reference, so everyone who can see the app can read it. */
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   now: Date;
 }
 
 export interface RenderedDefinitions extends Definitions {
-  /** The secrets that are referred to, with the first place of each. */
+  /** Maps each referenced secret to the location of its first use. */
   secrets: ReadonlyMap<string, string>;
-  /** Whether the state of its source is unknown, so that changed files don't count as a change of the app. */
+  /** Whether the folder has no git state, so that changes to its files can't be detected. */
   isUnversioned?: boolean;
 }
 
 /**
- * Converts definitions to what Marathon accepts: fills in handlebars, turns secrets into references, and adds labels
- * with the source's commit.
- * @throws DevclusterError usage with the place of an undefined value
+ * Converts a file to definitions that Marathon accepts. It renders the Handlebars expressions, turns secrets into
+ * references, and adds labels with the source's commit.
+ * @throws DevclusterError usage with the location of an undefined value
  */
 export async function renderDefinitions(file: DefinitionFile, sources: RenderSources): Promise<RenderedDefinitions> {
   const { path } = file;
@@ -64,11 +67,11 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   };
 }
 
-/** Gives what placeholders stand for the type that Marathon wants: `"mem": "{{env.MEM}}"` becomes a number. */
+/** Converts rendered placeholders to the type that Marathon expects: `"mem": "{{env.MEM}}"` becomes a number. */
 function withRightTypes(written: Json, rendered: Json): Json {
   return fitTypes(rendered, ({ value, wanted, path }) => {
     const text = valueAt(written, path);
-    // Below a key that was a placeholder, nothing is found.
+    // Leave literal values alone. `text` is undefined below a key that was itself a placeholder.
     if (text !== undefined && !String(text).includes('{{')) return value;
     if (wanted === 'string') return String(value);
     if (wanted === 'number' && /^-?\d+(\.\d+)?$/.test(String(value))) return Number(value);
@@ -76,7 +79,10 @@ function withRightTypes(written: Json, rendered: Json): Json {
   });
 }
 
-/** The definition's folder or, if it names files elsewhere in the working tree, the whole tree; with its git state. */
+/**
+ * Returns the source folder with its git state. That is the whole working tree if the definitions name files outside
+ * their own folder.
+ */
 async function sourceOf(
   definitions: Definitions,
   folder: string,
@@ -87,7 +93,7 @@ async function sourceOf(
   return { folder: git.root, git: await source(git.root) };
 }
 
-/** Names after `secret.` in all string values. */
+/** Lists the names in all `{{secret.NAME}}` expressions. */
 function secretNames(document: Json): Set<string> {
   const text = JSON.stringify(document);
   return new Set([...text.matchAll(/\bsecret\.\[?([A-Za-z0-9_./-]+?)\]?\s*\}\}/g)].map(([, name]) => name!));

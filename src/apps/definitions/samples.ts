@@ -6,14 +6,18 @@ import type { Json } from './template.ts';
 /** Values for the templates of the sample apps. */
 export interface SampleValues {
   cluster: { name: string; domain: string };
-  /** Path of the Node.js binary and of the samples' files as tasks see them. */
+  /** The path of the Node.js binary, as tasks see it. */
   node: string;
+  /** The folder of the samples' files, as tasks see it. */
   samplesDir: string;
   /** How many nodes can run one task each. */
   nodes: number;
   /** Megabytes of memory on the smallest node. */
   leastMem?: number;
-  /** An image with both, for agents that have neither; without it, samples run as the agent's processes. */
+  /**
+   * An image with Node.js and the samples' files, for agents that have neither. Without it, samples run as plain
+   * processes.
+   */
   image?: string | undefined;
 }
 
@@ -27,7 +31,7 @@ export async function sampleDefinitions(templatesDir: string, values: SampleValu
   const { renderStrings } = await import('./template.ts');
   const rendered = renderStrings(parsed, { ...values, marathon: { name: 'marathon' } }, file) as unknown as GroupInput;
   const apps = (rendered.apps as SampleApp[]).map((app) =>
-    // One on each node, since more could never be placed.
+    // `hello` runs at most once on each node, so more instances could never be placed.
     app.id === 'hello' ? { ...app, instances: Math.min(app.instances ?? 1, values.nodes) } : app,
   );
   const group = { ...rendered, apps } as SampleGroup;
@@ -51,7 +55,9 @@ interface SampleGroup {
 /** Megabytes that a node needs for all samples as they are declared, with room to replace them. */
 const roomyMb = 512;
 
-/** Halves the memory of the Node.js samples, so that they fit on small nodes; it isn't enforced for processes. */
+/**
+ * Halves the memory of the Node.js samples, so that they fit on small nodes. The limit isn't enforced for processes.
+ */
 function withLessMemory({ apps = [], groups = [], ...rest }: SampleGroup): SampleGroup {
   return {
     ...rest,
@@ -60,7 +66,7 @@ function withLessMemory({ apps = [], groups = [], ...rest }: SampleGroup): Sampl
   };
 }
 
-/** The Node.js samples as Docker apps. */
+/** Converts the Node.js samples to Docker apps. */
 function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: string): SampleGroup {
   return {
     ...rest,

@@ -1,18 +1,22 @@
 import { DevclusterError } from '../../support/errors.ts';
+import { isObject } from '../../support/is-object.ts';
 import { type Json, mapStrings } from './map-strings.ts';
 
 type JsonObject = { readonly [key: string]: Json };
 
-/** A definition with references in place of secrets, and the names of all secrets with their places. */
+/** A document in which Marathon's secret references have replaced the `{{secret.X}}` expressions. */
 export interface ReferencedSecrets {
   document: Json;
-  /** The first place of each name. */
+  /** Maps each secret's name to the location of its first use. */
   names: Map<string, string>;
 }
 
 const whole = /^\s*\{\{\s*secret\.(?:\[([\w./-]+)\]|([\w./-]+))\s*\}\}\s*$/;
 
-/** `{{secret.db/password}}` in the form of handlebars, with brackets around what isn't a single word. */
+/**
+ * Rewrites `{{secret.db/password}}` as `{{secret.[db/password]}}`, because Handlebars needs brackets around such a
+ * name.
+ */
 export function bracketSecrets(document: Json): Json {
   return mapStrings(document, (text) => text.replace(/(\{\{\s*secret\.)([\w-]*[/.][\w/.-]*)(?=\s*\}\})/g, '$1[$2]'));
 }
@@ -32,37 +36,16 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
 
   const inApp = (app: JsonObject, place: string): JsonObject => {
     const used = new Set<string>();
-    const take = (value: Json | undefined, at: string): string | undefined => {
+    const claimSecret: ClaimSecret = (value, pointer) => {
       const name = typeof value === 'string' ? nameIn(value) : undefined;
       if (name === undefined) return undefined;
       used.add(name);
-      // The app's own `secrets` may name another source for it.
+      // The app's own `secrets` section may give this name another source.
       const isOwn = isObject(app.secrets) && Object.hasOwn(app.secrets, name);
-      if (!isOwn && !isSuspended(app)) note(name, at);
+      if (!isOwn && !isSuspended(app)) note(name, pointer);
       return name;
     };
-    /** Converts a part that can refer to secrets: the app itself, its container, a pod, or one of its containers. */
-    const inPart = (part: JsonObject, at: string): JsonObject =>
-      mapObject(part, (member, key) => {
-        if ((key === 'env' || key === 'environment') && isObject(member))
-          return mapObject(member, (value, variable) => {
-            const name = take(value, `${at}/${key}/${variable}`);
-            return name === undefined ? value : { secret: name };
-          });
-        if (key === 'volumes' && Array.isArray(member))
-          return (member as readonly Json[]).map((volume, i) => {
-            if (!isObject(volume)) return volume;
-            const name = take(volume.secret, `${at}/volumes/${i}/secret`);
-            return name === undefined ? volume : { ...volume, secret: name };
-          });
-        if (key === 'container' && isObject(member)) return inPart(member, `${at}/container`);
-        if (key === 'containers' && Array.isArray(member))
-          return (member as readonly Json[]).map((each, i) =>
-            isObject(each) ? inPart(each, `${at}/containers/${i}`) : each,
-          );
-        return member;
-      });
-    const changed: Record<string, Json> = { ...inPart(app, place) };
+    const changed: Record<string, Json> = { ...convertReferences(app, place, claimSecret) };
     if (used.size > 0)
       changed.secrets = {
         ...Object.fromEntries([...used].map((name) => [name, { source: name }])),
@@ -83,6 +66,36 @@ export function referenceSecrets(document: Json, source: string): ReferencedSecr
   const changed = visit(document, '');
   refuseOthers(changed, source, '');
   return { document: changed, names };
+}
+
+/** Records the secret that a value refers to and returns its name, or returns undefined for any other value. */
+type ClaimSecret = (value: Json | undefined, pointer: string) => string | undefined;
+
+/** Converts the references in an app, an app's container, a pod, or one of a pod's containers. */
+function convertReferences(part: JsonObject, pointer: string, claimSecret: ClaimSecret): JsonObject {
+  return mapObject(part, (member, key) => {
+    const at = `${pointer}/${key}`;
+    if ((key === 'env' || key === 'environment') && isObject(member))
+      return mapObject(member, (value, variable) => {
+        const name = claimSecret(value, `${at}/${variable}`);
+        return name === undefined ? value : { secret: name };
+      });
+    if (key === 'volumes')
+      return mapObjectItems(member, (volume, i) => {
+        const name = claimSecret(volume.secret, `${at}/${i}/secret`);
+        return name === undefined ? volume : { ...volume, secret: name };
+      });
+    if (key === 'container' && isObject(member)) return convertReferences(member, at, claimSecret);
+    if (key === 'containers')
+      return mapObjectItems(member, (container, i) => convertReferences(container, `${at}/${i}`, claimSecret));
+    return member;
+  });
+}
+
+/** Changes the objects in a list. Anything that isn't a list or an object is left for Marathon to reject. */
+function mapObjectItems(list: Json, change: (item: JsonObject, index: number) => Json): Json {
+  if (!Array.isArray(list)) return list;
+  return (list as readonly Json[]).map((item, i) => (isObject(item) ? change(item, i) : item));
 }
 
 /** An app without instances needs no secrets yet. */
@@ -108,10 +121,12 @@ export function secretVariables(definition: Readonly<Record<string, unknown>>): 
   const { secrets, containers } = definition as JsonObject;
   const parts = [
     definition as JsonObject,
-    ...(Array.isArray(containers) ? (containers as Json[]).filter(isObject) : []),
+    ...(Array.isArray(containers) ? (containers as JsonObject[]).filter(isObject) : []),
   ];
   return parts
-    .flatMap(({ env, environment }) => [env, environment].filter(isObject).flatMap((each) => Object.entries(each)))
+    .flatMap(({ env, environment }) =>
+      [env, environment].flatMap((each) => (isObject(each) ? Object.entries(each) : [])),
+    )
     .flatMap(([variable, value]) => {
       const name = isObject(value) ? value.secret : undefined;
       const entry = isObject(secrets) && typeof name === 'string' ? secrets[name] : undefined;
@@ -126,6 +141,7 @@ function nameIn(text: string): string | undefined {
   return match?.[1] ?? match?.[2];
 }
 
+/** Rejects any `{{secret.X}}` that wasn't converted to a reference, because rendering it would expose the value. */
 function refuseOthers(value: Json, source: string, place: string): void {
   if (typeof value === 'string' && /(?<!\\)\{\{[^}]*\bsecret\./.test(value))
     throw new DevclusterError(
@@ -139,10 +155,6 @@ function refuseOthers(value: Json, source: string, place: string): void {
   if (Array.isArray(value)) for (const [i, each] of value.entries()) refuseOthers(each, source, `${place}/${i}`);
   else if (isObject(value))
     for (const [key, each] of Object.entries(value)) refuseOthers(each, source, `${place}/${key}`);
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return value !== null && typeof value === 'object' && !Array.isArray(value);
 }
 
 function mapObject(value: JsonObject, change: (member: Json, key: string) => Json): JsonObject {

@@ -28,14 +28,15 @@ export function changedFields(
     const { field, steps, text } = parseSetting(setting);
     changed[field] ??= structuredClone(current[field]);
     const edited = editField(changed, steps, parseValue(field, steps, text));
-    // Removing a variable that is already gone is no mistake, so that scripts can repeat it.
+    // Removing a variable that is already gone isn't an error, so that scripts can repeat it.
     if (edited.length === 0 && (text !== '' || steps.some((step) => typeof step !== 'string')))
       throw new DevclusterError('usage', 'USAGE', `'${setting}' matches nothing in the app's ${field}`, {
         hint: 'Name a field (cpus=0.5), or an item by position (args.0), by value (args[-v]) or by a member (fetch[uri=…]).',
       });
     for (const keys of edited) texts.set(keys.join('.'), text);
   }
-  // `user=1000` and `args.1=1.10` are text, too.
+  // Values such as `user=1000` and `args.1=1.10` parse as numbers, so restore their text where Marathon expects a
+  // string.
   const fitted = fitTypes(changed as Json, ({ value, wanted, path }) =>
     wanted === 'string' ? (texts.get(path.join('.')) ?? value) : value,
   );

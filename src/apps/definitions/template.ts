@@ -1,5 +1,6 @@
 import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '../../support/errors.ts';
+import { isObject } from '../../support/is-object.ts';
 import { nearest } from '../../support/nearest.ts';
 import { valueAt } from '../../support/value-at.ts';
 import { type Json, mapStrings } from './map-strings.ts';
@@ -7,11 +8,12 @@ import { type Json, mapStrings } from './map-strings.ts';
 export type { Json };
 
 /**
- * Applies handlebars to every key and string value of a parsed document, so that values can't break its syntax and
- * nothing is HTML-escaped. `"mem": "{{options.mem}}"` becomes a number if the value is one.
+ * Renders the Handlebars expressions in every key and string value of a parsed document. Because the document is
+ * already parsed, values can't break its syntax. Nothing is HTML-escaped, and `"mem": "{{options.mem}}"` becomes a
+ * number if the value is one.
  * @param source the file's name, for errors
- * @param known the names that an expression may have, for errors; default: those of `values`
- * @throws DevclusterError usage / TEMPLATE_ERROR with the place of an undefined value or a faulty expression
+ * @param known the names to suggest in errors, by default the keys of `values`
+ * @throws DevclusterError usage / TEMPLATE_ERROR with the location of an undefined value or an invalid expression
  */
 export function renderStrings(
   document: Json,
@@ -26,7 +28,7 @@ export function renderStrings(
   );
 }
 
-/** The number that the text stands for, if it consists of a single name. */
+/** Returns the value of a text that is a single placeholder, if that value is a number. */
 function numberOf(text: string, values: Readonly<Record<string, unknown>>): number | undefined {
   const path = /^\{\{\s*([\w.]+)\s*\}\}$/.exec(text)?.[1]?.split('.') ?? [];
   const value = valueAt(values, path);
@@ -34,7 +36,10 @@ function numberOf(text: string, values: Readonly<Record<string, unknown>>): numb
 }
 
 const expression = /(?<![\\{])\{\{(?!\{)([^{}]*)\}\}/g;
-/** A dot before a name, variables, literals, comments, and a call with a text, except of Handlebars' own helpers. */
+/**
+ * Matches syntax that only Go's templates have: `.Name`, `$variable`, literals, comments, and calls with a string
+ * argument other than Handlebars' own helpers.
+ */
 const onlyInGo = /(?:^|[\s(|])(?:\.\w|\$)|^-?\s*(?:["`]|\/\*|(?!(?:lookup|log|else)\b)\w+\s[^"`]*["`])/;
 const goWords =
   /(?:^|[\s(|])\.(?=[\s)|]|$)|^-?\s*(?:if|range|with|end|else|break|continue|define|template|block|print(?:f|ln)?)\b/;
@@ -52,10 +57,10 @@ export function escapeGo(document: Json): Json {
   });
 }
 
-/** Also those in three braces and behind an escaped backslash. */
+/** Unlike `expression`, this also matches triple braces, and expressions after an escaped backslash. */
 const anyExpression = /(?<!(?<!\\)\\)\{\{+([^{}]*)\}\}/g;
 
-/** The first parts of all names in expressions: `git` of `{{git.commit}}`. */
+/** Collects the first segment of every name in the document's expressions, such as `git` for `{{git.commit}}`. */
 export function wordsOf(document: Json): Set<string> {
   const words = new Set<string>();
   mapStrings(document, (text) => {
@@ -91,13 +96,11 @@ function renderString(
   }
 }
 
-/** Handlebars has no errors of its own for these mistakes, so the compiled template fails with those of JavaScript. */
+/** Translates the TypeErrors that a compiled template throws where Handlebars has no error of its own. */
 function describeTypeError({ message }: TypeError): string {
   if (message.endsWith('is not a function')) return 'a value takes no arguments';
   return message.startsWith('Cannot read properties of undefined') ? 'a part of the name is not defined' : message;
 }
-
-const isMap = (value: unknown) => value !== null && typeof value === 'object' && !Array.isArray(value);
 
 function hintFor(
   text: string,
@@ -107,12 +110,12 @@ function hintFor(
 ): string {
   const expressions = [...text.matchAll(expression)].map(([whole]) => whole);
   const faulty = expressions.find((each) =>
-    missing ? each.includes(missing) : isMap(values[each.slice(2, -2).trim()]),
+    missing ? each.includes(missing) : isObject(values[each.slice(2, -2).trim()]),
   );
-  const word = [...wordsOf(faulty ?? text)].find((each) => isMap(values[each]));
+  const word = [...wordsOf(faulty ?? text)].find((each) => isObject(values[each]));
   if (word === 'env' && !missing) return 'Name a variable, as in {{env.HOME}}.';
   const membersOf = (map: string) => Object.keys(values[map] as object).map((key) => `${map}.${key}`);
-  const names = word ? membersOf(word) : known.flatMap((each) => (isMap(values[each]) ? membersOf(each) : [each]));
+  const names = word ? membersOf(word) : known.flatMap((each) => (isObject(values[each]) ? membersOf(each) : [each]));
   if (word && word !== 'env') return `There is ${names.map((name) => `{{${name}}}`).join(', ')}.`;
   const lastParts = new Map(names.map((name) => [name.slice(name.indexOf('.') + 1), name]));
   const near = missing === undefined ? undefined : nearest(missing, [...lastParts.keys()]);

@@ -1,3 +1,5 @@
+// Validates what only shows across definitions: clashing ids, dependency cycles, and groups that would remove apps of
+// other files.
 import type { GroupInput } from '../../clients/marathon.ts';
 import {
   canonical,
@@ -14,7 +16,7 @@ import { DevclusterError } from '../../support/errors.ts';
 import { removedBy } from '../deployments/plan-changes.ts';
 import { allApps, type Definitions, isPod } from './definition.ts';
 
-/** Where a definition is in a file: the path of errors about it, in the file's app or group with this index. */
+/** The location of a definition: the file, the index of its top-level app or group, and the path from there. */
 export interface Spot {
   file: Definitions;
   kind: 'apps' | 'groups';
@@ -25,23 +27,23 @@ export interface Spot {
 /** An app, a pod or a group, with the ids that it depends on. */
 interface Member {
   dependencies: readonly string[];
-  /** Undefined if no file defines it, or only what is in it. */
+  /** Undefined if no file defines this member itself. */
   spot?: Spot | undefined;
 }
 
-/** An app or pod that exists. */
+/** An app or pod that is already deployed. */
 export interface Existing {
   id: string;
   dependencies?: readonly string[];
 }
 
-/** What there will be once all files are deployed, by id. */
+/** The apps, pods and groups that will exist once all files are deployed, by id. */
 interface Tree {
   /** Apps and pods. */
   specs: Map<string, Member & { isPod: boolean }>;
-  /** Without empty ones that exist, since an app may take their place. */
+  /** The groups, without existing empty ones, because an app may take the id of an empty group. */
   groups: Map<string, Member>;
-  /** The groups that exist. */
+  /** Marathon's current root group. */
   before: Partial<GroupInfo>;
 }
 
@@ -51,9 +53,9 @@ export interface ErrorTogether {
 }
 
 /**
- * What Marathon refuses about definitions together: an id that two kinds of things have, and dependencies in a circle.
- * @param existing the apps and pods that the files don't remove
- * @param before the groups that exist
+ * Finds ids that two kinds of things would share, and dependency cycles.
+ * @param existing the deployed apps and pods that the files don't remove
+ * @param before Marathon's current root group
  */
 export function errorsTogether(
   files: readonly Definitions[],
@@ -67,7 +69,9 @@ export function errorsTogether(
   };
   const clashes = files.flatMap((file) =>
     (['apps', 'groups'] as const).flatMap((kind) =>
-      file[kind].flatMap((each, index) => define(tree, kind, each, rootPath, { file, kind, index, path: '' })),
+      file[kind].flatMap((each, index) =>
+        define(tree, kind, each, { base: rootPath, spot: { file, kind, index, path: '' } }),
+      ),
     ),
   );
   for (const [id, { spot }] of tree.specs)
@@ -93,13 +97,15 @@ const clash = (spot: Spot, rule: string, id: string): ErrorTogether => ({
   error: `${rule}, and ${id} would be both`,
 });
 
-/** Adds a definition and all that is in it. @returns apps whose id a pod has, and the reverse */
+/**
+ * Adds a definition and its members to the tree.
+ * @returns an error for each id that both an app and a pod would have
+ */
 function define(
   tree: Tree,
   kind: 'apps' | 'pods' | 'groups',
   given: GroupInput,
-  base: string,
-  spot: Spot,
+  { base, spot }: { base: string; spot: Spot },
 ): ErrorTogether[] {
   const id = canonical(given.id, base);
   const dependenciesIn = (group: string) =>
@@ -113,7 +119,7 @@ function define(
   tree.groups.set(id, { dependencies: dependenciesIn(id) ?? dependenciesOf(tree.before, id), spot });
   return (['apps', 'pods', 'groups'] as const).flatMap((member) =>
     ((given[member] ?? []) as GroupInput[]).flatMap((each, i) =>
-      define(tree, member, each, id, { ...spot, path: `${spot.path}/${member}(${i})` }),
+      define(tree, member, each, { base: id, spot: { ...spot, path: `${spot.path}/${member}(${i})` } }),
     ),
   );
 }
@@ -121,8 +127,8 @@ function define(
 const dependenciesOf = (root: Partial<GroupInfo>, id: string) => findGroup(root, id)?.dependencies ?? [];
 
 /**
- * Refuses groups whose definition removes apps that are defined elsewhere, since Marathon takes a group's lists as
- * complete: with parts of a group in several files, each would remove the others.
+ * Rejects a group whose definition would remove apps that are defined elsewhere. Marathon takes a group's lists as
+ * complete, so parts of a group in several files would remove each other.
  * @throws DevclusterError usage / DEFINED_APART
  */
 export function refusePartsOfGroups(definitions: readonly Definitions[]): void {
@@ -147,7 +153,9 @@ export function refusePartsOfGroups(definitions: readonly Definitions[]): void {
     }
 }
 
-/** Without members whose ids are outside their group: Marathon's rules refuse those, and name that cause. */
+/**
+ * Drops members whose ids are outside their group. The validation of single definitions reports those more precisely.
+ */
 function withoutMisplaced(group: GroupInput, base: string): GroupInput {
   const id = canonical(group.id, base);
   const own = (kind: 'apps' | 'pods' | 'groups') =>
@@ -156,7 +164,7 @@ function withoutMisplaced(group: GroupInput, base: string): GroupInput {
   return { id, apps: own('apps'), pods: own('pods'), groups } as GroupInput;
 }
 
-/** A group with these of the apps and pods that are in it. */
+/** Builds the group with this id from the apps and pods that are inside it. */
 function groupOf(id: string, apps: ReturnType<typeof allApps>): Partial<GroupInfo> {
   const inside = apps.filter((app) => app.id !== id && isWithin(app.id, id));
   const [own, deeper] = [true, false].map((isOwn) => inside.filter((app) => (parentOf(app.id) === id) === isOwn));
@@ -176,7 +184,9 @@ export function findGroup(root: Partial<GroupInfo>, id: string): Partial<GroupIn
   return next && findGroup(next, id);
 }
 
-/** The ids in a circle, whose first is also the last; none if there is no circle. */
+/**
+ * Returns the ids of a dependency cycle, with the first id repeated at the end, or an empty list if there is no cycle.
+ */
 function findCircle({ specs, groups }: Tree): string[] {
   const members = new Map<string, string[]>();
   for (const id of [...specs.keys(), ...groups.keys()])
@@ -185,7 +195,7 @@ function findCircle({ specs, groups }: Tree): string[] {
       if (siblings) siblings.push(id);
       else members.set(parentOf(id), [id]);
     }
-  /** An app needs what its groups depend on, too; a group stands for all that is in it. */
+  /** An app inherits the dependencies of its groups, and a group depends on all its members. */
   const needsOf = (id: string): readonly string[] => {
     const own = specs.get(id);
     if (!own) return members.get(id) ?? [];

@@ -3,8 +3,8 @@ import { unknownFieldsOf } from '../../protocols/marathon/definition/unknown-fie
 import type { Definitions } from './definition.ts';
 
 /**
- * Warnings about fields that Marathon would silently ignore, with their lines; only one for a field that several apps
- * share by an alias.
+ * Returns warnings, with line numbers, about fields that Marathon would silently ignore. A field that several apps
+ * share through a YAML alias is reported once.
  */
 export function unknownFields({ source, placeOf, ...definitions }: Definitions): string[] {
   const seen = new Set<string>();

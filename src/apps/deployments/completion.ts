@@ -13,9 +13,9 @@ import type { DeploymentEnd } from './events.ts';
 import type { Change } from './unlocked-change.ts';
 
 /**
- * Makes a change and waits as {@link deployAndWait} does, but also completes upgrades that it has cancelled. Marathon
- * itself leaves the old instances of these running for ever.
- * @param submit makes a change, and records its deployment if the caller does that
+ * Makes a change and waits as `deployAndWait` does. It also restarts upgrades that the change has cancelled, because
+ * Marathon would leave their old instances running forever.
+ * @param submit sends a change to Marathon, and lets the caller record its deployment
  */
 export async function deployCompletely(
   client: MarathonClient,
@@ -47,7 +47,7 @@ export async function deployCompletely(
 
 const appsOf = ({ affectedApps, affectedPods = [] }: DeploymentInfo) => [...affectedApps, ...affectedPods];
 
-/** Apps and pods with instances of an older definition that no deployment replaces, and how to restart them. */
+/** Finds apps and pods whose outdated instances no deployment is replacing, each with the change that restarts it. */
 async function cutShort(client: MarathonClient, isOurs: (id: string) => boolean): Promise<Map<string, Change>> {
   const [apps, pods, deployments] = await Promise.all([client.appsWithTasks(), client.pods(), client.deployments()]);
   const changing = deployments.flatMap(appsOf);
@@ -60,7 +60,7 @@ async function cutShort(client: MarathonClient, isOurs: (id: string) => boolean)
   return found;
 }
 
-/** Unlike an app, a pod doesn't tell whether a version only scaled it. */
+/** A pod doesn't report when its configuration last changed, so compare its running versions, ignoring the scaling. */
 async function hasOldInstances(client: MarathonClient, { id, spec, instances }: PodStatus): Promise<boolean> {
   const running = instances.filter(({ status }) => status !== 'TERMINAL');
   const versions = new Set(running.map(({ specReference }) => specReference.split('::versions/')[1] ?? spec.version));

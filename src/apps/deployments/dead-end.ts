@@ -8,7 +8,7 @@ export function createExplainer(
 ): (troubles: readonly Trouble[]) => Promise<Finding[]> {
   let findings: Finding[] | undefined;
   return async (troubles) => {
-    // Of apps that compete for nodes, any may be the one that has to wait.
+    // When apps compete for nodes, any of them may be the one that waits, so all placement findings count.
     const isWaiting = troubles.some(({ kind }) => kind === 'unplaced');
     const ended = new Set(troubles.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
     if (!isWaiting && ended.size === 0) return [];
@@ -18,8 +18,8 @@ export function createExplainer(
 }
 
 /**
- * The error code of a deployment that can't succeed; undefined if it still may. Programs written for earlier releases
- * know most apps that find no node by the code of a timeout, so these keep it although the wait ends early.
+ * Returns the error code for a deployment that can't succeed, or undefined if it still may. Released versions reported
+ * most placement problems as a timeout, so those keep that code although the wait now ends early.
  */
 export function codeOfDeadEnd(
   troubles: readonly Trouble[],

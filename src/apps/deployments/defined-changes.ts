@@ -8,7 +8,7 @@ import type { Change } from './unlocked-change.ts';
 export interface DefinedChange {
   apps: string[];
   change: Change;
-  /** The group that it replaces, which may remove apps. */
+  /** The group that the change replaces, which may remove apps. */
   group?: GroupInput;
 }
 

@@ -8,14 +8,14 @@ type Batch = Pick<Definitions, 'apps' | 'groups'>;
 interface Entry {
   kind: keyof Batch;
   definition: AppInput | GroupInput;
-  /** The entries that must be deployed before it, or with it. */
+  /** The entries that must be deployed before this one, or together with it. */
   needs: Set<Entry>;
 }
 
 /**
- * Divides files into deployments, and orders these so that each comes after those with its `dependencies`: Marathon
- * respects them only within one deployment. Otherwise the files keep their order. The apps of a file stay together,
- * unless another deployment has to come between them.
+ * Divides files into deployments, and orders each deployment after those that contain its `dependencies`, because
+ * Marathon respects dependencies only within one deployment. Otherwise the files keep their order. The apps of a file
+ * stay together, unless another deployment has to come between them.
  */
 export function orderByDependencies(files: readonly Batch[]): Batch[] {
   let pending = files.flatMap(divideFile);

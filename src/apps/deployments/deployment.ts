@@ -1,3 +1,5 @@
+// Sends a change to Marathon and waits until the affected apps really run. Marathon's own "success" isn't enough,
+// because it also reports that for an app that crashes a moment later.
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { changeUnansweredWithin, noAnswerWithin } from '../../clients/timeout.ts';
@@ -37,7 +39,7 @@ export interface Proof {
   apps: readonly string[];
   /** Milliseconds for which instances without a health check must stay up; longer on a busy machine. */
   stayUpMs: number;
-  /** Whether apps may end. Marathon's report that it has started them is then enough. */
+  /** Whether apps may exit. If so, Marathon's report that it has started them is enough. */
   mayEnd?: boolean | undefined;
   evidence: Evidence;
   /** Runs the preflight check on the apps. It is called once, when an app waits for a node or has ended. */
@@ -45,15 +47,15 @@ export interface Proof {
 }
 
 export interface DeployOptions {
-  /** Milliseconds until the deployment counts as timed out; it isn't stopped. */
+  /** How long to wait. After a timeout, the deployment continues in Marathon. */
   timeoutMs: number;
-  /** When that time ends, by `performance.now()`, if it has begun earlier. */
+  /** The end of the wait on the clock of `performance.now()`, if the timeout started before this call. */
   deadline?: number;
-  /** What sets the timeout, for the hint when it has passed. Default: `--timeout`. */
+  /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
   timeoutSetting?: string | undefined;
-  /** Without it, Marathon's own report of the deployment is enough. */
+  /** The checks to pass after Marathon is done. Without them, Marathon's own report is enough. */
   proof?: Proof;
-  /** Called when Marathon is done, to do what else is needed before there can be proof. */
+  /** Called when Marathon has finished the deployment, for follow-up work that must precede the checks. */
   complete?: (end: DeploymentEnd) => Promise<DeploymentEnd>;
   /** Called with the reasons why apps don't run yet, a sentence each. */
   onProgress: (text: string, trouble?: Trouble) => void;
@@ -88,14 +90,14 @@ const tickMs = 100;
 const usualStartMs = 5000;
 
 /**
- * Makes a change and waits for the deployment that it starts, through Marathon's events, and until there is proof that
- * its apps run. The event stream is opened before the change, so that no event is missed.
+ * Makes a change, follows its deployment through Marathon's events, and then verifies that the apps run. The event
+ * stream is opened before the change, so that no event is missed.
  *
- * Crashes from before the deployment don't count, since what the app lacked may be there now. Nor does it give up on a
- * crashing app while another app of the deployment is starting, since it may depend on that one.
- * @returns `failed` if another deployment replaced it
- * @throws DevclusterError deployment / DEPLOYMENT_FAILED if waiting longer won't help, DEPLOYMENT_TIMEOUT, both with
- *   the reasons why the apps don't run; errors of the change itself
+ * Crashes from before the deployment are ignored, because their cause may be fixed by now. A crashing app doesn't end
+ * the wait while another app of the deployment is starting, because it may depend on that app.
+ * @returns an outcome whose state is `failed` if another deployment replaced this one
+ * @throws DevclusterError DEPLOYMENT_FAILED if waiting longer won't help, or DEPLOYMENT_TIMEOUT, both with the
+ * diagnoses; or an error of the change itself
  */
 export async function deployAndWait(
   client: MarathonClient,
@@ -113,19 +115,17 @@ export async function deployAndWait(
     await inTime(watch.attached);
     const result = await inTime(change(), () => changeUnansweredWithin(timeoutMs));
     const waiting = { timeoutMs: deadline - performance.now(), signal, retryable: isUnreachable };
-    // The change may have been the last thing that this leader did.
+    // Retry, because the leader may have failed right after it accepted the change.
     const deployments = await inTime(retry(client.deployments, waiting));
     const plan = deployments.find(({ id }) => id === result.deploymentId);
     const affected = [...(plan?.affectedApps ?? []), ...(plan?.affectedPods ?? [])];
     const roots = options.proof?.apps ?? [];
     const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isWithin(app, root));
-    const course = followDeployment(
-      watch,
-      result,
+    const course = followDeployment(watch, result, {
       isOurs,
-      options.onInstance ?? (() => {}),
-      options.proof?.evidence.nodeAt,
-    );
+      onInstance: options.onInstance ?? (() => {}),
+      nodeAt: options.proof?.evidence.nodeAt,
+    });
     const last = { troubles: [], explanations: [], isAnswered: true };
     const wait = { client, result, affected, removed: stoppedBy(plan), isOurs, course, deadline, options, last };
     const end = await inTime(awaitProof(wait, signal), () => failure('DEPLOYMENT_TIMEOUT', wait));
@@ -137,6 +137,7 @@ export async function deployAndWait(
   }
 }
 
+/** The state of one call of `deployAndWait`. */
 interface Wait {
   client: MarathonClient;
   result: DeploymentResult;
@@ -144,13 +145,14 @@ interface Wait {
   removed: readonly string[];
   isOurs: (app: string) => boolean;
   course: DeploymentCourse;
-  /** By `performance.now()`. */
+  /** The end of the wait, on the clock of `performance.now()`. */
   deadline: number;
   options: DeployOptions;
-  /** The reasons that were found last, and whether Marathon has answered the latest request for them. */
+  /** The latest diagnoses and preflight findings, and whether Marathon responded to the latest check. */
   last: { troubles: Trouble[]; explanations: Finding[]; isAnswered: boolean };
 }
 
+/** Waits for Marathon to end the deployment, and then until the apps are healthy or have stayed up long enough. */
 async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEnd> {
   const { course, deadline, options } = wait;
   const look = createLook(wait);
@@ -176,20 +178,20 @@ async function awaitProof(wait: Wait, signal: AbortSignal): Promise<DeploymentEn
 
 /** The result of checking the apps. */
 interface Sight {
-  /** Whether all run as they should. */
+  /** Whether all apps and pods run as they should. */
   well: boolean;
   /** Whether all of them have health checks. */
   checked: boolean;
-  /** Only set if events can't report it any more. */
+  /** How the deployment ended. It is only set after the event stream broke, when the final event may be lost. */
   end?: DeploymentEnd | undefined;
 }
 
-/** Checks the apps, reports new reasons why they don't run, and throws if waiting longer won't help. */
+/** Returns a function that checks the apps, reports new diagnoses, and throws if waiting longer won't help. */
 function createLook(wait: Wait): () => Promise<Sight> {
-  const { client, result, isOurs, course, deadline, options, last } = wait;
+  const { client, isOurs, course, deadline, options, last } = wait;
   // Crashes before the change don't tell whether the apps run now.
   const evidence = { ...(options.proof?.evidence ?? noEvidence), ends: async () => course.endOf };
-  const reported = new Set<string>();
+  const report = createDiagnosisReporter(wait);
   const explain = createExplainer(options.proof?.findProblems);
   return async () => {
     last.isAnswered = false;
@@ -204,18 +206,8 @@ function createLook(wait: Wait): () => Promise<Sight> {
     const code = codeOfDeadEnd(troubles, last.explanations, options.proof?.mayEnd === true);
     if (code) throw failure(code, wait);
     if (performance.now() >= deadline) throw failure('DEPLOYMENT_TIMEOUT', wait);
-    for (const trouble of troubles) {
-      const { app, kind, sentence } = trouble;
-      const once = `${app} ${kind} ${kind === 'ended' ? trouble.taskId : ''}`;
-      // It is normal that apps take a moment to start, and that they wait for those that they depend on.
-      const isYoung = performance.now() - course.lastStartMs < usualStartMs;
-      const isInOrder =
-        (kind === 'starting' && isYoung) || (kind === 'held' && trouble.deployment === result.deploymentId);
-      if (isInOrder || reported.has(once)) continue;
-      reported.add(once);
-      options.onProgress(`${app}: ${sentence}`, trouble);
-    }
-    // Another deployment may still be replacing them.
+    for (const diagnosis of troubles) report(diagnosis);
+    // Another deployment may still be replacing old tasks.
     const isUnderWay = apps.some((app) => hasOldTasks(app) && (app.deployments ?? []).length > 0);
     return {
       well: answers !== undefined && troubles.length === 0 && !isUnderWay,
@@ -227,8 +219,26 @@ function createLook(wait: Wait): () => Promise<Sight> {
   };
 }
 
+/** Returns a function that passes each diagnosis to `onProgress` once, unless it is part of a normal deployment. */
+function createDiagnosisReporter({ result, course, options }: Wait): (diagnosis: Trouble) => void {
+  const reported = new Set<string>();
+  // It is normal that apps take a moment to start, and that they wait for their dependencies.
+  const isExpected = (diagnosis: Trouble) => {
+    if (diagnosis.kind === 'starting') return performance.now() - course.lastStartMs < usualStartMs;
+    return diagnosis.kind === 'held' && diagnosis.deployment === result.deploymentId;
+  };
+  return (diagnosis) => {
+    const { app, kind, sentence } = diagnosis;
+    const key = `${app} ${kind} ${kind === 'ended' ? diagnosis.taskId : ''}`;
+    if (isExpected(diagnosis) || reported.has(key)) return;
+    reported.add(key);
+    options.onProgress(`${app}: ${sentence}`, diagnosis);
+  };
+}
+
 /**
- * How a deployment ended that Marathon no longer lists: if it was cancelled, apps have other versions or don't exist.
+ * Infers how a deployment ended once Marathon no longer lists it. If it was cancelled, some app has an older version or
+ * is missing.
  */
 function endBySight(
   { apps, pods, deployments }: MarathonAnswers,
@@ -266,7 +276,7 @@ function failure(
     // A single line is already part of the sentence.
     ...(trouble.kind === 'ended' && trouble.lines.length > 1 ? trouble.lines.map((line) => `  ${line}`) : []),
   ]);
-  // An app that ends again and again may just be running when the time is up.
+  // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;
   const usualHint = code === 'DEPLOYMENT_TIMEOUT' ? hintOnTimeout(isAnswered, options) : hintOnFailure(troubles, names);
@@ -289,7 +299,7 @@ function hintOnFailure(troubles: readonly Trouble[], names: string): string {
     : adaptCommands`Marathon goes on trying. Correct the program or its definition and deploy it again, or stop it with \`devcluster scale ${hopeless?.app ?? names} 0\`, which keeps its data.`;
 }
 
-/** The output of a task that has ended, in the form of 57d14b0. */
+/** Builds the deprecated `details.log` from the output of the first crashed task. */
 function logOf(troubles: readonly Trouble[]): Pick<FailedDeployment, 'log'> {
   const ended = troubles.find((trouble) => trouble.kind === 'ended');
   if (!ended || ended.lines.length === 0) return {};

@@ -11,7 +11,7 @@ export function describeEvent(event: MarathonEvent): string {
     case 'instance_changed_event':
       return `${event.runSpecId} ${shortId(event.instanceId)}${event.host ? ` on ${event.host}` : ''}: ${event.condition}`;
     case 'instance_health_changed_event':
-      return `${event.runSpecId} ${shortId(event.instanceId)}: ${event.healthy === null ? 'health unknown' : event.healthy ? 'healthy' : 'unhealthy'}`;
+      return `${event.runSpecId} ${shortId(event.instanceId)}: ${describeHealth(event.healthy)}`;
     case 'health_status_changed_event':
       return `${event.appId} ${shortId(event.instanceId)}: ${event.alive ? 'alive' : 'not alive'}`;
     case 'failed_health_check_event':
@@ -43,6 +43,11 @@ export function describeEvent(event: MarathonEvent): string {
     default:
       return '';
   }
+}
+
+function describeHealth(healthy: boolean | null): string {
+  if (healthy === null) return 'health unknown';
+  return healthy ? 'healthy' : 'unhealthy';
 }
 
 /** Whether an event concerns an app, or an app in the group with that id. */

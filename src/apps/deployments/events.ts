@@ -1,3 +1,4 @@
+// Follows one deployment through Marathon's event stream.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { DeploymentInfo, DeploymentResult, MarathonEvent } from '../../protocols/marathon/types.ts';
 import { isTerminal, type TaskState } from '../../protocols/mesos/types.ts';
@@ -23,10 +24,11 @@ export interface DeploymentEnd {
 }
 
 export interface EventWatch {
+  /** Resolves when Marathon has confirmed the subscription. */
   attached: Promise<void>;
   /**
-   * Calls the listener with all events since the stream was opened, and with `end` whenever the stream has ended. It is
-   * then opened again, but events in between are lost.
+   * Calls the listener with all events since the stream was opened, and with `'end'` whenever the stream ends. The
+   * stream is then reopened, but the events in between are lost.
    */
   follow(listener: (event: MarathonEvent | 'end') => void): void;
 }
@@ -34,7 +36,7 @@ export interface EventWatch {
 /** How long to wait before an event stream that has ended is opened again. */
 const againMs = 500;
 
-/** Collects Marathon's events from now on until somebody follows them. */
+/** Subscribes to Marathon's events, and buffers them until `follow` is called. */
 export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: AbortSignal): EventWatch {
   const seen: (MarathonEvent | 'end')[] = [];
   let listener: (event: MarathonEvent | 'end') => void = (event) => seen.push(event);
@@ -69,40 +71,47 @@ export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: Abor
   };
 }
 
-/** What the events have reported of a deployment so far. */
+/** What the events have reported about a deployment so far. */
 export interface DeploymentCourse {
   readonly end: DeploymentEnd | undefined;
-  /** Whether events may be missing: a change of the leader ends the stream. */
+  /** Whether events may have been lost, as happens when a change of the leader ends the stream. */
   readonly broken: boolean;
   /** When an instance last began to run, by `performance.now()`. */
   readonly lastStartMs: number;
-  /** How long that instance has been up; time on an overloaded machine counts less. */
+  /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
   upMs(): number;
-  /** How tasks of its apps ended, of those that began and ended since the stream was opened. */
+  /** Tells how a task of the deployment's apps ended, if it ended after the stream was opened. */
   readonly endOf: EndOf;
   /** The task that failed last. */
   readonly failedTask: FailedTask | undefined;
   /**
-   * Resolves when the deployment or a task has ended since the last call, or after that time.
-   * @returns whether one has
+   * Waits up to `withinMs` for the deployment, a task or the stream to end. An end since the last call counts too.
+   * @returns false after a timeout
    */
   news(withinMs: number): Promise<boolean>;
 }
 
 /**
- * The times to wait for an instance are generous, so they are only extended if more than two processes compete for a
- * core.
+ * The factor by which load extends the waits. They are generous already, so it only exceeds 1 if more than two
+ * processes compete for a core.
  */
 const crowd = () => Math.max(1, contention() / 2);
 
-/** @param onInstance called for each change of an instance and each finished step, with how many instances run */
+interface FollowOptions {
+  /** Whether an app or pod belongs to the deployment. */
+  isOurs: (app: string) => boolean;
+  /** Called for each change of an instance and each finished step, with the numbers of instances in each state. */
+  onInstance: (text: string, summary: string) => void;
+  nodeAt?: Evidence['nodeAt'] | undefined;
+  /** Returns the milliseconds since its last call. By default, time on an overloaded machine counts less. */
+  elapsedMs?: () => number;
+}
+
+/** Follows a deployment through Marathon's events. The result is updated as they arrive. */
 export function followDeployment(
   watch: EventWatch,
   { deploymentId }: DeploymentResult,
-  isOurs: (app: string) => boolean,
-  onInstance: (text: string, summary: string) => void,
-  nodeAt?: Evidence['nodeAt'],
-  passed = fairTime(crowd),
+  { isOurs, onInstance, nodeAt, elapsedMs = fairTime(crowd) }: FollowOptions,
 ): DeploymentCourse {
   const instances = createInstanceProgress(isOurs, nodeAt);
   const course = {
@@ -115,7 +124,7 @@ export function followDeployment(
   const ends = createEnds(isOurs);
   let runningMs = 0;
   const upMs = () => {
-    runningMs += passed();
+    runningMs += elapsedMs();
     return runningMs;
   };
   watch.follow((event) => {
@@ -138,7 +147,7 @@ export function followDeployment(
     course.failedTask = failedTaskIn(event) ?? course.failedTask;
     if (turn.state === 'running') {
       course.lastStartMs = performance.now();
-      passed();
+      elapsedMs();
       runningMs = 0;
     }
     if (turn.state === 'ended' || turn.state === 'killed') news.set();
@@ -147,7 +156,7 @@ export function followDeployment(
   return Object.assign(course, { upMs, endOf: ends.endOf, news: news.wait });
 }
 
-/** An instance that ends later than this did not fail to start. */
+/** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
 const longestStartMs = 10_000;
 
 /** Remembers how tasks ended. */

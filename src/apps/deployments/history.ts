@@ -1,3 +1,4 @@
+// Reads an app's versions from Marathon, for `history` and `rollback`.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
@@ -19,7 +20,7 @@ export interface AppVersion {
   branch?: string;
   instances: number;
   image?: string;
-  /** Why it is known to have failed. */
+  /** Why this version failed, if it is known to have failed. */
   failure?: string;
   /** The changes from the previous version; undefined for the oldest one shown. */
   differences?: Difference[];
@@ -32,7 +33,7 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
   const versions = pod ? await marathon.podVersions(id) : await sortedVersions(marathon, id);
   const read = (version: string): Promise<AppJson | PodJson> =>
     pod ? marathon.podVersion(id, version) : marathon.version(id, version);
-  // One more, to compare the oldest one with.
+  // Read one extra version, to compare the oldest listed one with.
   const definitions = await Promise.all(versions.slice(0, limit + 1).map(read));
   const { failureOf } = await readRecord(marathon, id);
   return definitions.slice(0, limit).map((app, i) => {
@@ -54,13 +55,13 @@ export async function appHistory(marathon: MarathonClient, id: string, limit: nu
 /** A version to restore. */
 export interface FoundVersion {
   version: string;
-  /** Newer ones that are known to have failed. */
+  /** The newer versions that were skipped because they are known to have failed. */
   skipped: { version: string; failure: string }[];
 }
 
 /**
- * The version to restore: the named one, the newest one of a commit, or the newest earlier one that differs from the
- * current one and isn't known to have failed.
+ * Finds the version to restore. With `to`, that is the named version or the newest version of that commit. Otherwise it
+ * is the newest earlier version that differs from the current one and isn't known to have failed.
  * @param to a version, or the beginning of a commit's hash
  * @throws DevclusterError notFound
  */
@@ -97,7 +98,10 @@ async function previousVersion(marathon: MarathonClient, current: AppInfo, versi
   throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });
 }
 
-/** A commit means its own files, rather than uncommitted changes on top of it, and a version that worked if it has one. */
+/**
+ * Finds the newest version of a commit. It prefers versions without uncommitted changes, and then those that didn't
+ * fail.
+ */
 async function versionOfCommit(marathon: MarathonClient, id: string, versions: string[], start: string) {
   if (start.length < 4) return undefined;
   const { failureOf, interim } = await readRecord(marathon, id);
@@ -113,12 +117,16 @@ async function versionOfCommit(marathon: MarathonClient, id: string, versions: s
   return best?.version;
 }
 
-/** Reads why versions have failed, and which were only steps of a restore. Only the embedded Marathon knows either. */
+/**
+ * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
+ * embedded Marathon records either.
+ */
 async function readRecord(marathon: MarathonClient, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
   const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
   const failureOf = (app: AppJson | PodJson): string | undefined => {
-    // Scaling makes a version with the same configuration; a pod doesn't say which.
+    // Scaling creates a version with the same configuration, so find the version that set it. For a pod, only the log
+    // shows that.
     const configured =
       ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
       changes.findLast(({ version }) => version <= app.version)?.version;
@@ -129,8 +137,8 @@ async function readRecord(marathon: MarathonClient, id: string) {
 }
 
 /**
- * Whether an app got its labels back from a rollback that undid the deployment of another commit. Its tasks may have
- * started from that commit's files.
+ * Whether a rollback has undone the deployment of another commit. The app then has its old labels back, but its tasks
+ * may have started from the other commit's files.
  */
 export async function mayRunUndoneCommit(marathon: MarathonClient, current: AppJson | PodJson): Promise<boolean> {
   const { id } = current;

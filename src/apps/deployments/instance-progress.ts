@@ -1,10 +1,10 @@
 import type { MarathonEvent } from '../../protocols/marathon/types.ts';
 import type { Evidence } from '../troubles/trouble.ts';
 
-/** The state of an instance, from the events since it began to start. */
+/** The state of an instance, as the events have reported it. */
 interface InstanceState {
   app: string;
-  /** The node, or the host if it isn't known. */
+  /** The node's name, or the host if the node isn't known. */
   where: string;
   state: string;
   healthy?: boolean;
@@ -12,9 +12,9 @@ interface InstanceState {
 
 /** A change of an instance, as an event reports it. */
 interface Turn {
-  /** `killed`: it was stopped on purpose; `ended`: it ended by itself. */
+  /** `killed` means that the instance was stopped on purpose, and `ended` that it exited by itself. */
   state: 'starting' | 'running' | 'healthy' | 'unhealthy' | 'ended' | 'killed';
-  /** The short id. */
+  /** The instance's short id. */
   instance: string;
   /** A sentence: which instance, where, and what happened to it. */
   text: string;
@@ -22,7 +22,7 @@ interface Turn {
 
 export interface InstanceProgress {
   observe(event: MarathonEvent): Turn | undefined;
-  /** The numbers of all instances in the events: `2 running, 1 healthy, 1 starting`. */
+  /** Counts the instances that the events have mentioned: `2 running, 1 healthy, 1 starting`. */
   summary(): string;
 }
 

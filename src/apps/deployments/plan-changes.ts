@@ -19,11 +19,11 @@ export interface PlannedChanges<D extends Definitions> {
 }
 
 /**
- * Compares definitions with what runs. Apps and pods that only differ in the labels about their source and in the name
- * of an image with the same content keep the old ones, so that nothing is replaced by deploying the same again, by
- * committing what was deployed, or after a commit to files that an app doesn't use.
+ * Compares definitions with the running apps. An app or pod that only differs in its source labels, or in the name of
+ * an image with the same content, keeps the old labels and name. Its tasks then survive a repeated deployment, a commit
+ * of what was already deployed, and a commit to files that it doesn't use.
  * @param isStale whether an app must be replaced although its definition is unchanged
- * @param built the contents of the images that were built for the definitions, by their names
+ * @param built the content hashes of the images that were built for the definitions, by image name
  */
 export async function planChanges<D extends Definitions>(
   marathon: MarathonClient,
@@ -57,7 +57,10 @@ export async function planChanges<D extends Definitions>(
   return { definitions: kept, changes: [...changes.values()] };
 }
 
-/** The apps whose labels name the present files of their folder, although their tasks may run other ones. */
+/**
+ * Finds apps whose labels match their folder's current commit, although their tasks may run other files since a
+ * rollback.
+ */
 async function findRolledBack(marathon: MarathonClient, definitions: Definitions, current: Running) {
   const { sources } = definitions;
   const found = new Set<string>();
@@ -73,8 +76,8 @@ async function findRolledBack(marathon: MarathonClient, definitions: Definitions
 }
 
 /**
- * Notes about apps that stay as they are although files that they may run could have changed, since only git tells
- * that.
+ * Returns notes about unchanged apps that run files from a folder without git, where changes to files can't be
+ * detected.
  */
 export function unnoticedFiles({
   definitions,
@@ -91,7 +94,7 @@ export function unnoticedFiles({
     );
 }
 
-/** By id. */
+/** The deployed apps and pods, by id. */
 type Running = ReadonlyMap<string, AppInfo | PodJson>;
 
 interface RenamedImage extends Difference {
@@ -136,8 +139,8 @@ async function groupChanges(marathon: MarathonClient, group: GroupInput, current
 }
 
 /**
- * The apps and pods that a group's definition removes: Marathon replaces the lists that it has, and keeps those that it
- * leaves out.
+ * Lists the apps and pods that a group's definition removes. Marathon replaces each list that the definition has
+ * (`apps`, `pods`, `groups`), and keeps each list that it omits.
  */
 export function removedBy(group: GroupInput, before: Partial<GroupInfo>): string[] {
   const given = (kind: 'apps' | 'pods' | 'groups') => {
@@ -149,8 +152,9 @@ export function removedBy(group: GroupInput, before: Partial<GroupInfo>): string
     ...(before.apps ?? []).flatMap(({ id }) => (apps && !apps.has(id) ? [id] : [])),
     ...(before.pods ?? []).flatMap(({ id }) => (pods && !pods.has(id) ? [id] : [])),
     ...(before.groups ?? []).flatMap((child) => {
-      const stays = groups?.get(child.id);
-      return stays ? removedBy(stays, child) : groups ? idsOf(child) : [];
+      if (!groups) return [];
+      const stays = groups.get(child.id);
+      return stays ? removedBy(stays, child) : idsOf(child);
     }),
   ];
 }

@@ -4,9 +4,12 @@ import { DevclusterError, ifFound } from '../../support/errors.ts';
 import { findPod, withMeantId } from '../find-pod.ts';
 import type { Change } from './unlocked-change.ts';
 
-/** How to remove the app, pod or group with that id. @throws DevclusterError notFound */
+/**
+ * Returns the change that removes the app, pod or group with this id.
+ * @throws DevclusterError notFound
+ */
 export async function removalOf(marathon: MarathonClient, id: string): Promise<Change> {
-  // It may be gone by then, if the first answer was lost.
+  // A retry after a lost response finds nothing to remove. An empty update then yields a deployment to wait for.
   const orNothing =
     (remove: typeof marathon.removeApp): Change =>
     async (force) =>

@@ -1,3 +1,6 @@
+// Plans the restore of an app's earlier version. Marathon stores definitions, but not the files of an app that runs
+// from `{{folder}}`. If those files have changed, the restored app gets labels that describe the current files, and the
+// user is told how to check out the old ones.
 import { answerOnly } from '../../protocols/marathon/app-fields.ts';
 import type { PodJson } from '../../protocols/marathon/pods.ts';
 import { sourceLabels } from '../../protocols/marathon/source-labels.ts';
@@ -8,7 +11,7 @@ import { shellWord } from '../../support/shell-word.ts';
 import type { GitFacts } from '../source/git-facts.ts';
 import { namesPathIn } from '../source/named-paths.ts';
 
-/** Marathon's versions hold definitions, but not the files of an app that runs from `{{folder}}`. */
+/** A version of an app or pod, as Marathon stores it. */
 
 export type StoredVersion = AppJson | PodJson;
 
@@ -17,7 +20,7 @@ type Definition = { id: string } & Record<string, unknown>;
 /** The folder whose files an app runs. */
 export interface SourceFolder {
   path: string;
-  /** Undefined if its state can't be read, as in a browser. */
+  /** The folder's git state. It is undefined if it can't be read, as in the console. */
   git?: Pick<GitFacts, 'version' | 'commit' | 'branch' | 'dirty'> | undefined;
 }
 
@@ -29,12 +32,15 @@ export interface SourceMismatch {
 
 /** How to restore a version. */
 type RestorePlan =
-  /** As Marathon has stored it. */
+  /** Restore the version exactly as Marathon has stored it. */
   | { kind: 'stored' }
-  /** With labels for the files that its tasks will run. `isSourceOnly`: the current definition is the same. */
+  /**
+   * Deploy it with labels for the folder's current files. `isSourceOnly` means that the current version only differs in
+   * such labels.
+   */
   | { kind: 'relabelled'; definition: Definition; mismatch: SourceMismatch | undefined; isSourceOnly: boolean };
 
-/** @param folder that of `wanted`; undefined if it runs from none */
+/** @param folder the folder that the desired version runs from, if any */
 export function planRestore(
   current: StoredVersion | undefined,
   wanted: StoredVersion,
@@ -53,7 +59,7 @@ export function planRestore(
   };
 }
 
-/** The folder that a version runs from, by its own label or that of another version of the app. */
+/** Returns the folder that a version runs from, according to its own label or that of another version of the app. */
 export function labelledFolder(app: StoredVersion, other?: StoredVersion): string | undefined {
   const folders = [app, other].flatMap((each) => each?.labels?.[sourceLabels.folder] ?? []);
   return folders.find((folder) => namesPathIn(folder, withoutSource(app)));
@@ -68,7 +74,10 @@ export function hasFilesOf({ git }: SourceFolder, app: Pick<StoredVersion, 'labe
   return git !== undefined && (git.version === commit || (git.commit === commit && !git.dirty));
 }
 
-/** An app's labels for tasks that start from the folder now. If its state is unknown, they name no commit. */
+/**
+ * Returns the labels for tasks that start from the folder now. If the folder's git state is unknown, they name no
+ * commit.
+ */
 export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git }: SourceFolder, now: Date) {
   const { [sourceLabels.commit]: _commit, [sourceLabels.branch]: _branch, ...others } = app.labels ?? {};
   return {
@@ -91,7 +100,7 @@ function describeMismatch(wanted: StoredVersion, folder: SourceFolder): SourceMi
   return { message: `${wanted.id} runs the files in ${path}, ${what}`, hint: checkoutHint(wanted, folder) };
 }
 
-/** How to run the files of a version. */
+/** Returns a hint on how to check out and deploy the files of a version. */
 export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<SourceFolder> = {}): string {
   const [commit, changes] = commitOf(wanted)?.split('-dirty.') ?? [];
   if (!commit) return adaptCommands('Check out the files that you want, then run `devcluster deploy`.');
@@ -107,7 +116,7 @@ export function checkoutHint(wanted: StoredVersion, { path, git }: Partial<Sourc
   return adaptCommands`${first} \`git${place} checkout ${commit.slice(0, 12)}\`, then \`devcluster deploy\`.${lost}`;
 }
 
-/** `1a2b3c4`, or `1a2b3c4-dirty.5d6e` with uncommitted changes. */
+/** Shortens a commit label to `1a2b3c4`, or to `1a2b3c4-dirty.5d6e` if it has uncommitted changes. */
 export function shortCommit(label: string): string {
   return label.replace(/^([0-9a-f]{7})[0-9a-f]*/, '$1').replace(/(-dirty\.[0-9a-f]{4})[0-9a-f]*$/, '$1');
 }
@@ -120,7 +129,10 @@ function withoutScale(app: StoredVersion): object {
   return { ...definitionOf(app), instances: 0, scaling: 0 };
 }
 
-/** The label of the image stays: an image is restored with the definition. */
+/**
+ * Removes the labels about the source folder. The image's label stays, because an image is restored with the
+ * definition.
+ */
 function withoutSource(app: StoredVersion): object {
   const { commit, branch, time, folder } = sourceLabels;
   const { [commit]: _commit, [branch]: _branch, [time]: _time, [folder]: _folder, ...labels } = app.labels ?? {};

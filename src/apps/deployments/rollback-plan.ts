@@ -6,17 +6,18 @@ import { differInSourceOnly, type StoredVersion } from './restore-plan.ts';
 /** The definitions of all apps and pods at one time, by their ids. */
 export type Snapshot = ReadonlyMap<string, StoredVersion>;
 
-/** What undoes a deployment that Marathon has finished, and so can't cancel. */
+/** The changes that undo a deployment which Marathon has finished, and so can no longer cancel. */
 interface RollbackPlan {
   /** The ids of the apps and pods that the deployment added. */
   added: string[];
-  /** The earlier definitions of what it changed or removed. */
+  /** The earlier definitions of the apps that the deployment changed or removed. */
   apps: AppInput[];
   pods: AppInput[];
 }
 
 /**
- * A definition that only differs in the labels about its source is left out: new tasks would run the same files.
+ * Plans how to undo a deployment. It skips definitions that only differ in their source labels, because new tasks would
+ * run the same files.
  * @param ids the apps and pods of the deployment
  */
 export function planUndo(ids: readonly string[], before: Snapshot, now: Snapshot): RollbackPlan {

@@ -11,10 +11,11 @@ export type Change = (force: Force) => Promise<DeploymentResult>;
 const takeoverMs = 30_000;
 
 /**
- * Makes a change. Deployments that lock its apps are cancelled if nobody waits for them any more. If Marathon ends
- * before it answers, the next leader is asked again: what is done already is then no change.
- * @param force cancels them in any case
- * @throws DevclusterError conflict / MARATHON_CONFLICT if somebody does
+ * Sends a change to Marathon. If running deployments lock its apps and all of them are abandoned, they are cancelled.
+ * If Marathon fails before it responds, the change is repeated on the next leader, where it does nothing if it was
+ * already applied.
+ * @param force cancels the locking deployments even if they aren't abandoned
+ * @throws DevclusterError conflict / MARATHON_CONFLICT if somebody still waits for a locking deployment
  */
 export async function changeUnlocked(
   change: Change,

@@ -1,8 +1,10 @@
+// Translates the names by which apps reached each other in Mesos (Mesos-DNS and VIPs) to the names of Kubernetes
+// Services.
 import { parseVip } from '../../protocols/vips.ts';
 import type { Say } from './manifest.ts';
 import type { Port } from './ports.ts';
 
-/** Where the converted apps are found by name. */
+/** A converted app, with the name and ports of its Service. */
 export interface Exposed {
   readonly id: string;
   readonly name: string;
@@ -12,27 +14,27 @@ export interface Exposed {
 }
 
 export interface Addresses {
-  /** A variable's value, with new names where an old one stands alone. */
+  /** Rewrites a variable whose value is a single old address. For other values with old names, it only warns. */
   inVariable(variable: string, value: string, say: Say): string;
-  /** Text, which stays as it is: a remark names the old names in it. */
+  /** Warns about the old names in a text such as a command, and returns the text unchanged. */
   inText(field: string, text: string, say: Say): string;
 }
 
 /** Names of Mesos-DNS and of DC/OS' load balancer, with the port if there is one. */
 const oldName = /(?<![\w.-])((?:_?[a-z0-9][-a-z0-9]*\.)+(?:mesos|thisdcos\.directory))(?::(\d+))?(?![\w.-])/g;
-/** At most a scheme and a user before it, and a path after it. */
+/** Whether the address is the whole value, apart from a scheme and a user before it and a path after it. */
 const aloneIn = (value: string, found: string) => {
   const [before = '', after = ''] = value.split(found);
   return /^(?:[a-z][a-z0-9+.-]*:\/\/)?(?:[^\s/@,]*@)?$/i.test(before) && /^(?:[/?#][^\s,]*)?$/.test(after);
 };
 
 /**
- * Finds the addresses by which apps looked each other up, and gives them the names of their Services.
- * @returns them as the app with an id sees them
+ * Indexes the old names of all apps.
+ * @returns a function that creates the translator for the app with a given id
  */
 export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id: string) => Addresses {
   const byName = new Map(exposed.flatMap((each) => namesOf(each, domain).map((name) => [name, each] as const)));
-  // Load balancers had addresses too, such as 10.1.2.3:6379.
+  // A VIP may also be an IP address, such as 10.1.2.3:6379.
   const byAddress = exposed.flatMap(({ name, ports }) =>
     ports.flatMap(({ vips, service }) =>
       vips.filter(isAddress).map((vip) => ({ vip, pattern: patternOf(vip), now: `${name}:${service}` })),
@@ -82,7 +84,7 @@ export function addressesOf(exposed: readonly Exposed[], domain = 'mesos'): (id:
   });
 }
 
-/** The port that was known by a number. */
+/** Finds the port that clients knew by the number `old`. */
 function portFor(exposed: Exposed | undefined, host: string, old: string): Port | undefined {
   const ports = exposed?.ports ?? [];
   const balanced = ports.find(({ vips }) =>
@@ -92,12 +94,12 @@ function portFor(exposed: Exposed | undefined, host: string, old: string): Port 
   return balanced ?? ports.find(({ service, number }) => service === port || number === port);
 }
 
-/** Any other VIP is a name, with or without a leading slash. */
+/** Whether a VIP is an IP address with a port. Any other VIP is a name, with or without a leading slash. */
 const isAddress = (vip: string) => /^(\d+(\.\d+){3}|\[[\da-f:]+\]):\d+$/i.test(vip);
 
 const patternOf = (address: string) => new RegExp(`(?<![\\d.])${address.replace(/[.[\]]/g, '\\$&')}(?!\\d)`, 'g');
 
-/** The names of an app in Mesos-DNS, of which DC/OS wrote some with hyphens, and those of its load balancer. */
+/** Lists an app's old names: those in Mesos-DNS and DC/OS, with dots or hyphens, and those of its VIPs. */
 function namesOf({ id, ports }: Exposed, domain: string): string[] {
   const parts = id.split('/').filter(Boolean).reverse();
   const places = ['agentip.dcos', 'containerip.dcos', 'autoip.dcos'].map((place) => `${place}.thisdcos.directory`);

@@ -5,8 +5,8 @@ import { type Say, sandbox } from './manifest.ts';
 /** How Mesos started a container. */
 export interface Launcher {
   /**
-   * `docker`: by the Docker containerizer, which behaves as Kubernetes does. The others by the Mesos containerizer:
-   * `command` for an app, `nested` for a pod's only container, `group` for one of several.
+   * `docker` is the Docker containerizer, which behaves as Kubernetes does. The others are the Mesos containerizer:
+   * `command` for an app, `nested` for a pod's only container, and `group` for one of several.
    */
   readonly kind: 'docker' | 'command' | 'nested' | 'group';
   readonly hasImage: boolean;
@@ -36,7 +36,8 @@ export function commandOf(
   }
   const words = command.argv.map(literal);
   const replaces = !hasImage || overridesEntrypoint;
-  // The image may have no shell for the script.
+  // Arguments aren't wrapped in the init script, because the image may have no shell. Warn about the differences
+  // instead.
   if (kind !== 'docker') {
     say('args', 'The program is now process 1: it must handle SIGTERM itself, and pass it on to its children.');
     if (hasImage) say('args', `If the image has no WORKDIR, it started in its sandbox: set workingDir to ${sandbox}.`);
@@ -51,9 +52,10 @@ export function commandOf(
 }
 
 /**
- * The first process of a container, which runs the command in `$0` as Mesos' executors do. That of apps sends SIGTERM to
- * all processes, whatever the image's stop signal, and ends a second after the command. That of pods signals only the
- * command, and doesn't restart one that succeeded. Sources: src/launcher/{executor,default_executor}.cpp of Apache Mesos.
+ * Returns the script for a container's first process, which runs the command in `$0` as Mesos' executors do. The
+ * executor for apps sends SIGTERM to all processes, whatever the image's stop signal, and exits a second after the
+ * command. The executor for pods signals only the command, and doesn't restart one that succeeded. Sources:
+ * src/launcher/{executor,default_executor}.cpp of Apache Mesos.
  */
 function initScript({ kind }: Launcher): string {
   const stop = kind === 'command' ? 'kill 0; wait; sleep 1' : 'kill $!; wait';

@@ -1,3 +1,5 @@
+// Validates definitions and fills in Marathon's defaults without a running Marathon, as the first step of the
+// conversion.
 import type { AppInput } from '../../clients/marathon.ts';
 import { defaultModelConfig } from '../../protocols/marathon/definition/config.ts';
 import { canonical, parentOf, rootPath } from '../../protocols/marathon/definition/path-id.ts';
@@ -6,12 +8,12 @@ import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { complete, type MarathonFacts, refuseMistakes } from '../definitions/mistakes.ts';
 
-/** A role of one's own, which apps that keep data need. */
+/** Apps with persistent volumes need a role other than `*`. */
 const mesosRole = 'marathon';
 const features = ['secrets', 'gpu_resources', 'external_volumes', 'task_killing', 'vips'];
 const config = { ...defaultModelConfig, features: new Set(features), mesosRole };
 
-/** A Marathon without apps that allows whatever any allows. */
+/** A stub of an empty Marathon that has all optional features enabled. */
 const generous: MarathonFacts = {
   info: async () => ({ version: '1.11.0', marathon_config: { features, mesos_role: mesosRole } }) as never,
   apps: async () => [],
@@ -20,11 +22,11 @@ const generous: MarathonFacts = {
 };
 
 /**
- * All apps and pods with the defaults that Marathon would fill in.
- * @throws DevclusterError usage / MARATHON_INVALID with the place of each mistake
+ * Returns all apps and pods with the defaults that Marathon would fill in.
+ * @throws DevclusterError usage / MARATHON_INVALID with the position of each error
  */
 export async function completeDefinitions(given: readonly Definitions[]): Promise<(AppDefinition | PodDefinition)[]> {
-  // Which roles there are depends on the cluster that the definitions come from.
+  // The valid roles depend on the original cluster, so validate without them and put them back afterwards.
   const definitions = given.map(withoutRoles);
   await refuseMistakes(generous, definitions);
   const roles = new Map(given.flatMap(allApps).map(({ id, definition }) => [id, definition.role]));
@@ -52,7 +54,7 @@ function withoutRoles(definitions: Definitions): Definitions {
   return { ...definitions, apps: definitions.apps.map(strip), groups: definitions.groups.map(strip) };
 }
 
-/** The groups in a group, itself included, with what they depend on. */
+/** Lists a group and all its subgroups, each with its dependencies. */
 function dependenciesIn(group: Grouped, base: string): { id: string; dependencies: readonly string[] }[] {
   const id = canonical(group.id, base);
   const dependencies = Array.isArray(group.dependencies)

@@ -1,3 +1,4 @@
+// Converts an app, or one container of a pod, to a Kubernetes container.
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, ResourceLimit } from '../../protocols/marathon/types.ts';
 import type { Addresses } from './addresses.ts';
@@ -14,12 +15,12 @@ import { isMounted, isSandboxFolder, mountsOf } from './volumes.ts';
 /** A container in the terms of Kubernetes. */
 export type Container = Readonly<Record<string, unknown>> & { readonly image: string };
 
-/** What a conversion knows besides the definition. */
+/** The context in which one app or pod is converted. */
 export interface Scene {
   readonly name: string;
-  /** For each container. */
+  /** The ports of each container. */
   readonly ports: readonly (readonly Port[])[];
-  /** Where the definition may name variables. */
+  /** The definition's commands, variables and checks as one text, which is searched for uses of variables. */
   readonly text: string;
   readonly keepsData: boolean;
   readonly addresses: Addresses;
@@ -56,7 +57,8 @@ function containerOf(parts: Parts): Container {
     image,
     ...(parts.pullAlways && { imagePullPolicy: 'Always' }),
     ...command,
-    // Otherwise the WORKDIR of the image that is to be built leads to the program.
+    // An app without an image only starts in the sandbox if it has volumes there. Otherwise the new image's WORKDIR
+    // applies.
     ...(!parts.launcher.hasImage &&
       mounts.some(({ mountPath }) => mountPath.startsWith(`${sandbox}/`)) && { workingDir: sandbox }),
     ...(env.length > 0 && { env }),
@@ -76,7 +78,10 @@ interface Resources {
   readonly gpus: number;
 }
 
-/** A limit for CPUs would slow programs down where Mesos let them have what was free. */
+/**
+ * Converts resources to requests and limits. CPUs only get a limit if the definition has one, because Mesos let
+ * programs use idle CPUs.
+ */
 function resourcesOf(
   { cpus, mem, disk, gpus }: Resources,
   limits: { readonly cpus?: ResourceLimit; readonly mem?: ResourceLimit } = {},
@@ -97,7 +102,10 @@ function resourcesOf(
   return { requests, ...(Object.keys(limited).length > 0 && { limits: limited }) };
 }
 
-/** @param scene its name also stands for an image that is still to be built */
+/**
+ * Converts an app. If it has no image, a placeholder image is named after it.
+ * @param scene its name also stands for an image that is still to be built
+ */
 export function containerOfApp(app: AppDefinition, mounts: readonly Mount[], scene: Scene): Container {
   const {
     name,
@@ -167,7 +175,7 @@ export function containerOfPod(pod: PodDefinition, index: number, scene: Scene):
   const line = addresses.inText('containers.exec', 'shell' in command ? command.shell : command.argv.join(' '), say);
   addresses.inText('containers.healthCheck', JSON.stringify(container.healthCheck?.exec ?? ''), say);
   if (usesSandbox(scene.text, 'shell' in command ? line : undefined, launcher)) saySandbox(say);
-  // In pods, Marathon's variables win.
+  // In pods, Marathon's variables take precedence over the definition's own.
   const variables = merge(
     ownVariables({ ...pod.env, ...environment }, pod.secrets, scene),
     variablesOfContainer(pod, container, ports.flat(), scene.keepsData),
@@ -189,7 +197,10 @@ export function containerOfPod(pod: PodDefinition, index: number, scene: Scene):
   });
 }
 
-/** Whether the definition names the sandbox, or may start there with more than a single command. */
+/**
+ * Whether the program may write to its sandbox: the definition names the sandbox, or a compound shell command may start
+ * there.
+ */
 function usesSandbox(text: string, shell: string | undefined, { kind, hasImage }: Launcher): boolean {
   if (text.includes('MESOS_SANDBOX') || text.includes(sandbox)) return true;
   return kind !== 'docker' && hasImage && /[;&|>\n]/.test(shell ?? '');
@@ -208,7 +219,7 @@ function sayImage(image: string, index: number, say: Say): void {
   if (isUnbuilt(image)) say('image', text, ...places.container(index), 'image');
 }
 
-/** The program's folder in commands such as `cd {{folder}} && exec npm start`, which the node had. */
+/** Warns about a command such as `cd {{folder}} && exec npm start`, whose folder only existed on the Mesos node. */
 function sayFolder(cmd: string | undefined, say: Say): void {
   const [, folder] = /\bcd\s+('\/[^']*'|"\/[^"]*"|\/[^\s;&|)]*)/.exec(cmd ?? '') ?? [];
   if (folder)

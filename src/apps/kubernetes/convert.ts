@@ -1,3 +1,5 @@
+// Converts Marathon definitions to Kubernetes manifests. This file assembles each workload from the parts that the
+// other files of this folder convert.
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition } from '../../protocols/marathon/types.ts';
 import { addressesOf } from './addresses.ts';
@@ -19,7 +21,8 @@ type Definition = AppDefinition | PodDefinition;
 const isPod = (definition: Definition): definition is PodDefinition => 'containers' in definition;
 
 /**
- * Apps and pods, with all of Marathon's defaults, as objects of Kubernetes. Whatever has no counterpart is in a remark.
+ * Converts apps and pods, which must have all of Marathon's defaults filled in. Whatever has no counterpart in
+ * Kubernetes becomes a warning.
  * @throws DevclusterError usage / SAME_NAME
  */
 export function toKubernetes(definitions: readonly Definition[]): Converted[] {
@@ -54,14 +57,14 @@ function keepsData(definition: Definition): boolean {
   return volumes.some((volume) => 'persistent' in volume);
 }
 
-/** Where a definition may name variables. */
+/** Joins the fields in which a definition may use variables into one searchable text. */
 function textOf(definition: Definition): string {
   if (isPod(definition)) return JSON.stringify([definition.env, definition.containers]);
   const { cmd, args, env, healthChecks, check } = definition;
   return JSON.stringify([cmd, args, env, healthChecks.map(({ command }) => command), check?.exec]);
 }
 
-/** @param headless the Service of a StatefulSet's instances */
+/** @param headless the name of the headless Service, if the workload becomes a StatefulSet */
 function convert(
   definition: Definition,
   headless: string | undefined,
@@ -134,7 +137,7 @@ function convert(
     workload,
     ...serviceOf(name, own, ports),
     ...(headless ? [headlessServiceOf(headless, own)] : []),
-    ...ingressOf(name, own, labels, ports, say),
+    ...ingressOf({ name, labels: own }, labels, ports, say),
   ];
   return { id, images: containers.map(({ image }) => image), manifests, remarks };
 }
@@ -148,7 +151,7 @@ interface Parts {
   graceSeconds: number | undefined;
 }
 
-/** What apps and pods have in different places. */
+/** Converts the parts that apps and pods define in different fields. */
 function partsOf(definition: Definition, scene: Scene): Parts {
   const { say } = scene;
   if (isPod(definition)) {
@@ -175,7 +178,9 @@ function claimTemplate({ name, size }: Extract<Storage, { kind: 'claim' }>): obj
   return { metadata: { name }, spec: { accessModes: ['ReadWriteOnce'], resources } };
 }
 
-/** Logins for registries, which Kubernetes wants as secrets of their own kind. No secret's value is known here. */
+/**
+ * Returns the `imagePullSecrets`, and tells the user how to create all secrets, because their values aren't known here.
+ */
 function pullSecretsOf(definition: Definition, say: Say): { imagePullSecrets?: { name: string }[] } {
   const create = (name: string) =>
     `Create the login for the registry: kubectl create secret docker-registry ${name} --docker-server=… --docker-username=… --docker-password=…`;

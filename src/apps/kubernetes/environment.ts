@@ -17,10 +17,10 @@ export interface Variable {
   readonly valueFrom?: Readonly<Record<string, unknown>>;
 }
 
-/** What differs between instances is left empty here, and comes from the pod's fields. */
+/** Values that differ between instances are left empty here. `translate` takes them from the pod's fields. */
 const context = { config: defaultModelConfig, taskId: '', executorId: '', enforceRole: false, random: () => 0 };
 
-/** Together with `HOST`, which is the pod's address, the container's port does what the host port did. */
+/** `HOST` becomes the pod's address, so the container's port takes the place of the host port. */
 const hostPortOf = ({ number, hadHostPort, wasChosen }: Port) => (hadHostPort || wasChosen ? number : undefined);
 
 /** The variables that Marathon and Mesos set for an app. */
@@ -30,7 +30,10 @@ export function variablesOfApp(app: AppDefinition, ports: readonly Port[], keeps
   return translate([...taskEnvironment({ ...app, env: {} }, '', hostPorts, context), ...ofDocker], keepsData);
 }
 
-/** The variables that Marathon and Mesos set for a container of a pod. @param ports those of all its containers */
+/**
+ * Returns the variables that Marathon and Mesos set for a container of a pod.
+ * @param ports the ports of all containers of the pod
+ */
 export function variablesOfContainer(
   pod: PodDefinition,
   container: PodContainer,
@@ -56,7 +59,7 @@ function translate(variables: readonly EnvironmentVariable[], keepsData: boolean
   });
 }
 
-/** Says which of the agent's variables the text uses, since Kubernetes has nothing like them. */
+/** Warns about variables of the Mesos agent that the text uses, because Kubernetes doesn't set them. */
 export function sayUnset(text: string, variables: readonly Variable[], say: Say): void {
   for (const [, used] of text.matchAll(/\$\{?((?:MESOS|LIBPROCESS)_\w+)/g))
     if (!variables.some(({ name }) => name === used))
@@ -81,7 +84,7 @@ export function ownVariables(
   });
 }
 
-/** Printable ASCII characters other than an equals sign. */
+/** A variable's name may have any printable ASCII characters except the equals sign. */
 const isName = (name: string) => /^[ -<>-~]+$/.test(name);
 
 /** Later variables replace earlier ones. */
@@ -89,7 +92,7 @@ export function merge(...lists: readonly (readonly Variable[])[]): Variable[] {
   return [...new Map(lists.flat().map((variable) => [variable.name, variable])).values()];
 }
 
-/** Text in which Kubernetes expands nothing: it replaces `$(NAME)`, and `$$` by `$`. */
+/** Escapes a text, because Kubernetes would expand `$(NAME)` and turn `$$` into `$`. */
 export function literal(text: string): string {
   return text.replace(/\${2,}|\$(?=\()/g, (dollars) => dollars + dollars);
 }

@@ -1,3 +1,5 @@
+// Classifies the files that Mesos fetched into the sandbox (`fetch`, `artifacts`), for which Kubernetes has no
+// counterpart.
 import type { Artifact } from '../../protocols/marathon/types.ts';
 import type { Say } from './manifest.ts';
 import { withoutSecrets } from './secrets.ts';
@@ -16,15 +18,15 @@ function isLogin(artifact: Artifact): boolean {
   return [artifact.uri, fetchedAs(artifact)].some((path) => /(^|\/)\.docker(cfg|\/config\.json)$/.test(path));
 }
 
-/** Whether it put files into the sandbox whose names the definition doesn't tell. */
+/** Whether the artifact is unpacked into files whose names the definition doesn't show. */
 export const isArchive = (artifact: Artifact) => isUnpacked(artifact) && !isLogin(artifact);
 
-/** What gave the agent the login for the registry of an image. */
+/** Selects the artifacts that held the login for an image's registry. */
 export function loginsOf(artifacts: readonly Artifact[], hasImage: boolean): Artifact[] {
   return hasImage ? artifacts.filter(isLogin) : [];
 }
 
-/** Says what to do about the files that Mesos fetched before the start. */
+/** Warns about each file that Mesos fetched, and says what to do instead. */
 export function sayFetched(field: string, artifacts: readonly Artifact[], hasImage: boolean, say: Say): void {
   const logins = loginsOf(artifacts, hasImage);
   for (const artifact of artifacts)

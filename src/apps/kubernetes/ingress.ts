@@ -7,8 +7,16 @@ import { valueWithoutSecrets } from './secrets.ts';
 const isHost = (text: string) =>
   /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/.test(text) && !/^[\d.]+$/.test(text);
 
-/** The Ingress for the hosts that marathon-lb served. */
-export function ingressOf(name: string, own: Labels, labels: Labels, ports: readonly Port[], say: Say): Manifest[] {
+/**
+ * Creates the Ingress for the virtual hosts that marathon-lb served.
+ * @param labels the app's labels in Marathon
+ */
+export function ingressOf(
+  metadata: { name: string; labels: Labels },
+  labels: Labels,
+  ports: readonly Port[],
+  say: Say,
+): Manifest[] {
   const handled = new Set(['HAPROXY_GROUP']);
   const rules = declaredPorts(ports).flatMap((port, i) => {
     const key = (suffix: string) => labelKey(i, suffix);
@@ -21,7 +29,7 @@ export function ingressOf(name: string, own: Labels, labels: Labels, ports: read
       return [];
     }
     if (hosts.length < given.length) sayLeftOut(key('VHOST'), given.filter((host) => !isHost(host)).join(), say);
-    const backend = { service: { name, port: { name: tcpName(port) } } };
+    const backend = { service: { name: metadata.name, port: { name: tcpName(port) } } };
     const paths = pathsOf(key('PATH'), labels[key('PATH')], say).map((path) => ({ path, pathType: 'Prefix', backend }));
     return paths.length === 0 ? [] : hosts.map((host) => ({ host, http: { paths } }));
   });
@@ -37,10 +45,10 @@ export function ingressOf(name: string, own: Labels, labels: Labels, ports: read
     'labels',
     `The Ingress needs an ingressClassName${group ? `, in place of the group '${group}'` : ''}, and for HTTPS a certificate under tls.`,
   );
-  return [{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name, labels: own }, spec: { rules } }];
+  return [{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { rules } }];
 }
 
-/** The Service has an entry for each protocol of a port, and an Ingress needs that for TCP. */
+/** The Service has one entry for each protocol of a port, and an Ingress must name the entry for TCP. */
 const tcpName = (port: Port) => byProtocol(port, (name) => name)[port.protocols.indexOf('TCP')] ?? port.name;
 
 function sayLeftOut(key: string, value: string, say: Say): void {
@@ -50,10 +58,13 @@ function sayLeftOut(key: string, value: string, say: Say): void {
   );
 }
 
-/** Kubernetes refuses some prefixes that HAProxy takes. */
+/** Kubernetes rejects some prefixes that HAProxy accepts. */
 const isPrefix = (word: string) => !/\/\/|\/\.\.?(\/|$)|%2f/i.test(word);
 
-/** The prefixes of a `HAPROXY_{n}_PATH`. What isn't understood gives none, so that no more is exposed than before. */
+/**
+ * Parses the prefixes of a `HAPROXY_{n}_PATH` label. An unsupported value gives none, so that no more is exposed than
+ * before.
+ */
 function pathsOf(key: string, value: string | undefined, say: Say): string[] {
   if (!value) return ['/'];
   const rule = parsePathRule(value);

@@ -1,4 +1,4 @@
-/** The objects of Kubernetes' API that definitions become, as far as their shape matters here. */
+/** An object of Kubernetes' API. Only the fields that the conversion reads are typed. */
 export interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
@@ -6,7 +6,7 @@ export interface Manifest {
   readonly [field: string]: unknown;
 }
 
-/** What has no counterpart in Kubernetes, or means something else there, and what to do about it. */
+/** A warning about a field that has no counterpart in Kubernetes or means something else there, with advice. */
 interface Remark {
   readonly app: string;
   /** Marathon's field, such as `constraints`. */
@@ -14,32 +14,32 @@ interface Remark {
   readonly text: string;
 }
 
-/** A remark with the place in the first manifest where its comment stands. */
+/** A warning with the path in the first manifest at which it is written as a comment. */
 export interface PlacedRemark extends Remark {
   readonly at: readonly (string | number)[];
 }
 
-/** What an app or a pod becomes. */
+/** The result of converting one app or pod. */
 export interface Converted {
   /** Marathon's id. */
   readonly id: string;
-  /** Of its containers. */
+  /** The images of its containers. */
   readonly images: readonly string[];
   /** The workload comes first. */
   readonly manifests: readonly Manifest[];
   readonly remarks: readonly PlacedRemark[];
 }
 
-/** Takes what has to be said about the definition that is being converted. */
+/** Records a warning about the definition that is being converted. `at` is the path for its comment in the manifest. */
 export type Say = (field: string, text: string, ...at: readonly (string | number)[]) => void;
 
-/** Where remarks stand in the first manifest. */
+/** Paths in the workload's manifest, for positioning the comments of warnings. */
 export const places = {
   pod: ['spec', 'template', 'spec'],
   container: (index: number) => ['spec', 'template', 'spec', 'containers', index],
 } as const;
 
-/** Where tasks in containers have their own folder. */
+/** The path at which Mesos mounts a task's sandbox in its container. */
 export const sandbox = '/mnt/mesos/sandbox';
 
 /** A volume of a pod, or a template for the claims of a StatefulSet. */

@@ -1,3 +1,4 @@
+// Derives names that Kubernetes accepts from Marathon's ids, ports, secrets and images.
 import { createHash } from 'node:crypto';
 import { DevclusterError } from '../../support/errors.ts';
 import { builtHere } from '../source/image.ts';
@@ -38,7 +39,7 @@ export function headlessName(name: string, taken: readonly string[]): string {
   return taken.includes(`${name}-headless`) ? `${name}--headless` : `${name}-headless`;
 }
 
-/** The name of a port, of which Kubernetes wants at least one letter and at most 15 characters. */
+/** Returns a valid port name, which has at least one letter and at most 15 characters. */
 export function portName(name: string | undefined, index: number): string {
   const words = (name ?? '')
     .toLowerCase()
@@ -48,13 +49,13 @@ export function portName(name: string | undefined, index: number): string {
   return /[a-z]/.test(trimmed) ? trimmed : `port-${index}`;
 }
 
-/** Where the value of Marathon's secret `db/password` is kept. */
+/** Maps a secret of Marathon to a Secret's name and key: `db/password` becomes `db-password` and `password`. */
 export function secretKey(source: string): { readonly name: string; readonly key: string } {
   const key = source.split('/').filter(Boolean).at(-1) ?? source;
   return { name: nameOf(source), key: key.replace(/[^\w.-]/g, '_') };
 }
 
-/** Whether Kubernetes takes it as the key of a label or annotation. */
+/** Whether the text is a valid key for a label or annotation. */
 export function isKey(text: string): boolean {
   const [name = '', prefix, ...rest] = text.split('/').reverse();
   const isPrefix =
@@ -63,19 +64,19 @@ export function isKey(text: string): boolean {
   return rest.length === 0 && isPrefix && isLabelValue(name) && name !== '';
 }
 
-/** Whether Kubernetes takes it as the value of a label. */
+/** Whether the text is a valid value for a label. */
 export function isLabelValue(text: string): boolean {
   return /^([A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?)?$/.test(text);
 }
 
 const unbuilt = 'unbuilt/';
 
-/** The name that stands for an image which is still to be built. */
+/** Returns the placeholder for an image that the user still has to build. */
 export function unbuiltImage(name: string): string {
   return unbuilt + nameOf(name);
 }
 
-/** The image's name, or what stands for it if `deploy` built it: no registry has those. */
+/** Returns the image's name, or a placeholder if `deploy` built the image locally, because no registry has it then. */
 export function imageInRegistry(image: string): string {
   if (!image.startsWith(builtHere)) return image;
   return unbuiltImage(image.slice(builtHere.length).replace(/:.*$/, ''));

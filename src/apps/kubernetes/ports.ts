@@ -1,3 +1,4 @@
+// Chooses the container ports and Service ports for the ports of an app or pod.
 import type { PodContainer, PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, Labels, NetworkProtocol } from '../../protocols/marathon/types.ts';
 import { listVipLabels } from '../../protocols/vips.ts';
@@ -9,18 +10,18 @@ export interface Port {
   readonly name: string;
   readonly number: number;
   readonly protocols: readonly ('TCP' | 'UDP')[];
-  /** The port at which others reach it by the Service. */
+  /** The number of this port in the Service. */
   readonly service: number;
-  /** Names and ports at which others reached it: the values of its `VIP_…` labels. */
+  /** The values of the port's `VIP_…` labels, which are the addresses that clients used. */
   readonly vips: readonly string[];
-  /** As the definition has it. */
+  /** The port's name in Marathon's definition. */
   readonly oldName: string | undefined;
   /** Whether Marathon chose the port, so that the program learns it from its environment. */
   readonly wasChosen: boolean;
   readonly hadHostPort: boolean;
-  /** Its place among the definition's ports; undefined if only a health check names it. */
+  /** The index among the definition's ports. It is undefined if only a health check names the port. */
   readonly index: number | undefined;
-  /** The Service's port, unless another has that already. */
+  /** The preferred number in the Service. `service` differs from it if another port already has that number. */
   readonly wanted: number;
 }
 
@@ -28,17 +29,20 @@ interface Declared {
   readonly name?: string | undefined;
   readonly labels?: Labels | undefined;
   readonly protocol: NetworkProtocol;
-  /** 0: any, which the program learns from its environment. */
+  /** The port on which the program listens. 0 means that it reads the port from its environment. */
   readonly listens: number;
   readonly service: number;
   readonly hadHostPort: boolean;
   readonly isOfCheck?: true;
 }
 
-/** The first port of programs that take any. */
+/** Ports that Marathon chose are numbered from here on. */
 const firstPort = 8080;
 
-/** The ports of an app. @param text where the definition may name variables */
+/**
+ * Converts the ports of an app.
+ * @param text the fields in which the definition may use variables
+ */
 export function portsOfApp(app: AppDefinition, text: string): Port[] {
   const { container, portDefinitions = [], requirePorts, healthChecks } = app;
   if (container?.portMappings)
@@ -50,7 +54,7 @@ export function portsOfApp(app: AppDefinition, text: string): Port[] {
         hadHostPort: hostPort !== undefined,
       })),
     );
-  // In the host's network, others reached a program at any port on which it listened.
+  // On the host network, a program was reachable on undeclared ports too. Health checks reveal some of them.
   const checked = new Set(healthChecks.flatMap(({ port }) => port || []));
   const usesChosen = usesChosenPort(app, text);
   const declared = portDefinitions.map(({ port, ...rest }) => {
@@ -70,7 +74,7 @@ export function portsOfApp(app: AppDefinition, text: string): Port[] {
       }),
     );
   const ports = toPorts([...declared, ...others]);
-  // The first port is the one that remarks give as the app's address.
+  // Warnings give the first port as the app's address, so put the one first that the program most likely listens on.
   return usesChosen ? ports : [...ports.slice(declared.length), ...declaredPorts(ports)];
 }
 
@@ -87,7 +91,7 @@ function usesChosenPort(definition: AppDefinition | PodDefinition, text: string)
   );
 }
 
-/** Says where the Service may not lead to the program, or has another port than others knew. */
+/** Warns if the Service may not lead to the program, or has a different port than clients knew. */
 export function sayPorts(
   definition: AppDefinition | PodDefinition,
   ports: readonly Port[],
@@ -111,7 +115,7 @@ export function sayPorts(
       say('ports', `Two ports had the number ${wanted}, so the Service has '${name}' at ${service}: tell its clients.`);
 }
 
-/** The ports of a pod's containers; those of one pod are different. */
+/** Converts the ports of each container of a pod. Names and chosen numbers are unique across the pod. */
 export function portsOfPod(containers: readonly PodContainer[]): Port[][] {
   const endpoints = containers.flatMap(({ endpoints = [] }) => endpoints);
   const ports = toPorts(
@@ -155,7 +159,10 @@ function free(taken: ReadonlySet<number>, first: number): number {
   return port;
 }
 
-/** A port's entries in a list that has one for each protocol; only the first keeps the name. */
+/**
+ * Creates one list entry for each protocol of a port. Names must be unique, so later entries get the protocol as a
+ * suffix.
+ */
 export function byProtocol<T>({ name, protocols }: Port, entry: (name: string, protocol: 'TCP' | 'UDP') => T): T[] {
   return protocols.map((protocol, i) =>
     entry(i === 0 ? name : `${name.slice(0, 11).replace(/-$/, '')}-${protocol.toLowerCase()}`, protocol),

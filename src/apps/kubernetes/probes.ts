@@ -1,3 +1,4 @@
+// Converts Marathon's health and readiness checks to Kubernetes probes.
 import type { PodHealthCheck } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '../../protocols/marathon/types.ts';
 import { checkCommand, type Launcher } from './command.ts';
@@ -11,25 +12,25 @@ interface Check {
   readonly gracePeriodSeconds: number;
   readonly intervalSeconds: number;
   readonly timeoutSeconds: number;
-  /** The failure in a row at which the instance is killed; 0: never. */
+  /** The number of consecutive failures that kills the instance. 0 means never. */
   readonly failures: number;
   readonly delaySeconds: number;
 }
 
-/** A new instance is asked this often at most, since others wait for it. */
+/** The longest period of a startup probe. It is short because a rollout waits for the probe. */
 const startingSeconds = 5;
-/** Marathon's default, which only spares programs that are still starting; the startup probe does that. */
+/** Marathon's default delay only protects programs that are still starting. The startup probe does that instead. */
 const defaultDelaySeconds = 15;
 /** Marathon waits for a readiness check without a timeout. */
 const endlessFailures = 1_000_000;
 
-/** The probes that do together what a health check did. */
+/** Returns the probes that together replace one health check. */
 function probesOf(check: Check): Probes {
   const { action, gracePeriodSeconds, failures, delaySeconds } = check;
   const periodSeconds = atLeastOne(check.intervalSeconds);
   const common = { ...action, periodSeconds, timeoutSeconds: atLeastOne(check.timeoutSeconds) };
   const readinessProbe = { ...common, failureThreshold: 1 };
-  // Marathon never ends such instances.
+  // Marathon never killed such instances, so there is no liveness probe.
   if (failures === 0) return { readinessProbe };
   const pace = Math.min(periodSeconds, startingSeconds);
   return {
@@ -56,10 +57,10 @@ export function probesOfApp(app: AppDefinition, ports: readonly Port[], launcher
   const [first] = app.healthChecks;
   const [readiness] = app.readinessChecks;
   const health = first
-    ? probesOf({ ...first, failures: failuresOf(first, say), action: actionOf(app, first, ports, launcher, say) })
+    ? probesOf({ ...first, failures: failuresOf(first, say), action: actionOf(first, { app, ports, launcher }, say) })
     : {};
   if (!readiness) return health;
-  // The startup probe no longer covers the grace period.
+  // The readiness check takes over the startup probe, so the liveness probe has to cover the grace period itself.
   const livenessProbe = health.livenessProbe && {
     ...health.livenessProbe,
     initialDelaySeconds: Math.ceil(first?.gracePeriodSeconds ?? 0),
@@ -70,8 +71,8 @@ export function probesOfApp(app: AppDefinition, ports: readonly Port[], launcher
 const isByMarathon = (protocol: string) => ['HTTP', 'HTTPS', 'TCP'].includes(protocol);
 
 /**
- * Marathon compares the limit with the earlier failures, Mesos with all. Sources: HealthCheckActor.scala of Marathon,
- * src/checks/health_checker.cpp of Apache Mesos.
+ * Returns how many consecutive failures killed an instance. Marathon's own checks allow one more failure than those
+ * that Mesos runs. Sources: HealthCheckActor.scala of Marathon, src/checks/health_checker.cpp of Apache Mesos.
  */
 function failuresOf(check: { protocol?: string; maxConsecutiveFailures: number }, say: Say): number {
   const { protocol = '', maxConsecutiveFailures: most } = check;
@@ -92,10 +93,8 @@ function sayLoopback(say: Say): void {
 }
 
 function actionOf(
-  app: AppDefinition,
   check: AppHealthCheck,
-  ports: readonly Port[],
-  launcher: Launcher,
+  { app, ports, launcher }: { app: AppDefinition; ports: readonly Port[]; launcher: Launcher },
   say: Say,
 ): Check['action'] {
   const { protocol, path, port, portIndex = 0, command, ignoreHttp1xx, ipProtocol } = check;

@@ -1,3 +1,4 @@
+// Warns about the fields of a definition that the conversion drops.
 import { type AppField, appFields } from '../../protocols/marathon/app-fields.ts';
 import { isResident } from '../../protocols/marathon/definition/normalize.ts';
 import { executorResources } from '../../protocols/marathon/definition/schema-parts.ts';
@@ -13,7 +14,7 @@ const linux = 'See seccompProfile under securityContext, and an emptyDir with `m
 
 const onNodes = 'If others need the port at the address of the nodes, set hostPort beside containerPort.';
 
-/** What has no counterpart: its field, how to find it, and what to do instead. */
+/** Each field without a counterpart, with a function that reads it and advice on what to do instead. */
 const rest: readonly (readonly [field: string, find: (definition: Any) => unknown, advice: string])[] = [
   ['acceptedResourceRoles', (each) => each.acceptedResourceRoles, 'Nodes have no roles, but labels and taints.'],
   ['backoffFactor', (each) => each.backoffFactor, restarts],
@@ -62,7 +63,7 @@ const rest: readonly (readonly [field: string, find: (definition: Any) => unknow
   ['ports.labels', labelsOfPorts, 'Ports have no labels.'],
 ];
 
-/** Where the pod's specification has what options of `docker run` said. */
+/** Maps options of `docker run` to their equivalents in a pod's specification. */
 const options: Readonly<Record<string, string>> = {
   'add-host': 'hostAliases',
   'cap-add': 'securityContext.capabilities.add',
@@ -88,7 +89,7 @@ function labelsOfPorts({ container, portDefinitions = [] }: Any): unknown[] {
   return labels.filter(([key]) => !key.startsWith('VIP_')).map((entry) => entry.join('='));
 }
 
-/** Says what has no counterpart, unless it is what Marathon does anyway. */
+/** Warns about each Docker parameter, and about each unsupported field that differs from Marathon's default. */
 export function sayRest(definition: AppDefinition | PodDefinition, say: Say): void {
   const isPod = 'containers' in definition;
   const keepsData = isPod ? definition.volumes.some((volume) => 'persistent' in volume) : isResident(definition);

@@ -2,7 +2,7 @@ import { toYaml } from '../../support/yaml-text.ts';
 import type { Converted, Manifest, PlacedRemark } from './manifest.ts';
 import { isUnbuilt } from './names.ts';
 
-/** The manifests of one app as YAML, with each remark as a comment where it applies. */
+/** Formats the manifests of one app as YAML, with each warning as a comment at the field that it concerns. */
 export function manifestText({ id, manifests, remarks }: Converted): string {
   const texts = manifests.map((manifest, i) => documentText(manifest, i === 0 ? remarks : []));
   return `# Marathon's ${id}, for Kubernetes 1.30 or later\n${texts.join('---\n')}`;
@@ -15,12 +15,14 @@ function documentText(manifest: Manifest, remarks: readonly PlacedRemark[]): str
   });
 }
 
-/** Where an app's manifests stand: a group's apps are in its folder. */
+/** Returns the file for an app's manifests. Groups become folders. */
 export function fileOf({ id }: Converted): string {
   return `${id.replace(/^\//, '')}.yaml`;
 }
 
-/** The file by which `kubectl apply -k` finds all others, and the images that are still to be built. */
+/**
+ * Formats kustomization.yaml, which lists all files for `kubectl apply -k`, and the images that are still to be built.
+ */
 export function kustomization(all: readonly Converted[]): string {
   const names = new Set(all.flatMap(({ images }) => images.filter(isUnbuilt)));
   const images = [...names].map((name) => ({ name, newName: name.replace(/^[^/]+/, 'REGISTRY'), newTag: 'latest' }));

@@ -9,7 +9,7 @@ const knownUsers = new Map([
 
 const idOf = (user: string) => (/^\d+$/.test(user) ? Number(user) : knownUsers.get(user));
 
-/** The part of a container's `securityContext` that says as whom it runs. */
+/** Returns the fields of a container's `securityContext` that set its user and group. */
 export function userOf(user: string | undefined, { kind, hasImage }: Launcher, say: Say): Record<string, number> {
   if (kind === 'docker') {
     if (user !== undefined)
@@ -36,7 +36,10 @@ export function userOf(user: string | undefined, { kind, hasImage }: Launcher, s
   return {};
 }
 
-/** The part of a pod that lets its users write to its claims, as Mesos did by making the task's user their owner. */
+/**
+ * Returns the pod's `fsGroup`, which lets its users write to its claims. Mesos made the task's user the volume's owner
+ * instead.
+ */
 export function volumeOwnerOf(users: readonly (string | undefined)[], say: Say): { securityContext?: object } {
   const named = users.filter((user) => user !== undefined).filter((user) => idOf(user) !== 0);
   const fsGroup = named.map(idOf).find((id) => id !== undefined);

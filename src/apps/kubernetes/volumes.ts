@@ -1,3 +1,4 @@
+// Converts Marathon's volumes, and the Mesos sandbox, to Kubernetes volumes, claims and mounts.
 import { posix } from 'node:path';
 import type { PodDefinition } from '../../protocols/marathon/pods.ts';
 import type { AppDefinition, AppVolume, Artifact, PersistentVolume } from '../../protocols/marathon/types.ts';
@@ -17,13 +18,13 @@ const readOnly = (mode: string | undefined) => (mode === 'RO' ? { readOnly: true
 
 const emptyFolder = (name: string): Storage => ({ kind: 'volume', name, source: { emptyDir: {} } });
 
-/** Each container has a sandbox. No other volume has such a name, since theirs never have two hyphens in a row. */
+/** Each container gets a sandbox volume. Its name can't clash, because other names never have two hyphens in a row. */
 const sandboxOf = (index: number): Mount => ({ name: `sandbox--${index}`, mountPath: sandbox });
 
-/** Whether the mount shows a folder of the sandbox in another place. */
+/** Whether the mount exposes a folder of the sandbox at another path. */
 export const isSandboxFolder = ({ name, mountPath }: Mount) => name === sandboxOf(0).name && mountPath !== sandbox;
 
-/** What an app's container mounts, and where that is kept. */
+/** Converts an app's volumes to mounts and the storage behind them. */
 export function volumesOfApp(app: AppDefinition, say: Say): Stored {
   const volumes = app.container?.volumes ?? [];
   const names = namesOf(volumes);
@@ -48,7 +49,7 @@ export function volumesOfApp(app: AppDefinition, say: Say): Stored {
   return result;
 }
 
-/** Claims are found by these names, so they must stay as earlier releases gave them. */
+/** Names the volumes. Kubernetes finds existing claims by these names, so they must not change between releases. */
 function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
   const names = new Map<AppVolume, string>();
   const paths = new Set<string>();
@@ -68,7 +69,7 @@ function namesOf(volumes: readonly AppVolume[]): Map<AppVolume, string> {
   return names;
 }
 
-/** Whether a volume mounts the fetched file, and nothing else came from it. */
+/** Whether the fetched file is a single file that a volume mounts. */
 export function isMounted(file: Artifact, { container }: AppDefinition): boolean {
   const mounts = (volume: AppVolume) =>
     'hostPath' in volume && inSandbox(volume.hostPath) === inSandbox(fetchedAs(file));

@@ -14,7 +14,7 @@ import { createServiceFinder, indexTaskNames } from './service-names.ts';
 import type { Finding, LocalCluster, Workload } from './types.ts';
 import { appOf, podContainersOf } from './workloads.ts';
 
-/** What names can lead to. */
+/** An index of all host names that resolve to something in the cluster. */
 interface Directory {
   config: LocalCluster['config'];
   /** The names and addresses that work without further settings. */
@@ -28,7 +28,7 @@ interface Directory {
 
 type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample'> & { remedy?: string };
 
-/** @param all these workloads, and the others that the cluster runs */
+/** @param all the checked workloads, together with the others that the cluster runs */
 export function checkAddresses(
   workloads: readonly Workload[],
   all: readonly Workload[],
@@ -134,7 +134,7 @@ function judgeAlias(host: string, target: string, { config, tasks }: Directory):
   return config.loadBalancer ? undefined : { problem, fix: balancerSetting };
 }
 
-/** Finds a call to the standard port of a server that has made way for an app's fixed port. */
+/** Finds an address with the standard port of a cluster service that was moved, because an app needs that port. */
 function judgeClusterPort({ host, port }: Address, { ports, network }: LocalCluster['config']): Verdict | undefined {
   const [name, moved] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
   if (!moved || moved === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.')) return undefined;
@@ -178,7 +178,10 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
   };
 }
 
-/** The target for an alias if the port is an app's service port or host port, and not that of its tasks. */
+/**
+ * If the port is the app's service port or host port rather than its task's port, returns the alias target that serves
+ * it.
+ */
 function findPortOwner(target: Workload, port: number | undefined, { config }: Directory): string | undefined {
   const ports = listLabelledPorts(target.spec);
   if (port === undefined || ports.some(({ taskPort }) => taskPort === port)) return undefined;

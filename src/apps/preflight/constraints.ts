@@ -12,8 +12,8 @@ import type { Finding, Fix, Workload } from './types.ts';
 import { appOf } from './workloads.ts';
 
 /**
- * Finds the constraints that no node satisfies, or too few for all instances.
- * @returns `eligible` has the nodes that satisfy the other constraints
+ * Finds the constraints that no node satisfies, or too few nodes for all instances.
+ * @returns the findings, and in `eligible` the nodes that satisfy all satisfiable constraints
  */
 export function checkConstraints(
   workload: Workload,

@@ -10,7 +10,7 @@ export type Resources = Record<(typeof resourceNames)[number], number>;
 export interface FixedPort {
   port: number;
   field: string;
-  /** The patch after which any port will do. */
+  /** The patch that lets the app accept any host port instead. */
   release: PatchEdits;
 }
 
@@ -57,7 +57,7 @@ export function listFixedPorts(workload: Workload): FixedPort[] {
   return [...new Map(ports.filter(({ port }) => port > 0).map((each) => [each.port, each])).values()];
 }
 
-/** The roles whose resources it accepts, and the field that says so. */
+/** Returns the roles whose resources the workload accepts, and the name of the field that lists them. */
 export function acceptedRolesOf(workload: Workload): { field: string; roles: readonly unknown[] } {
   const field = appOf(workload) ? 'acceptedResourceRoles' : 'scheduling.placement.acceptedResourceRoles';
   return { field, roles: [valueAt(workload.written, field.split('.')) ?? []].flat() };

@@ -5,7 +5,7 @@ export interface Address {
   /** In lower case. */
   host: string;
   port: number | undefined;
-  /** Whether the text can't be anything else. For example, `redis:70` may also be an image. */
+  /** Whether the text is certainly an address. `redis:70`, for example, may also be an image. */
   isCertain: boolean;
 }
 

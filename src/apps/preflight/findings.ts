@@ -1,7 +1,7 @@
 /** Creates findings, and puts them into words. */
 
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
 import { adaptCommands } from '../../support/command-lines.ts';
+import { isObject } from '../../support/is-object.ts';
 import type { Finding, Fix, PatchEdits, Workload } from './types.ts';
 
 type Details = Omit<Finding, 'file' | 'app' | 'remedy'> & { remedy?: string };
@@ -39,7 +39,7 @@ export function formatInline(value: unknown): string {
   return isPlain ? value : JSON.stringify(value);
 }
 
-/** One paragraph for each remedy, with a line for each finding that it solves. */
+/** Formats one paragraph for each remedy, with a line for each finding that the remedy solves. */
 export function formatFindings(findings: readonly Finding[]): string[] {
   const lines = new Map<string, Set<string>>();
   for (const { file, app, field, problem, remedy } of findings)

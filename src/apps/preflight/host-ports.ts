@@ -119,8 +119,8 @@ export function checkPortIsFree(
 }
 
 /**
- * Each node has a port once. Every app that names it gets one node, and so does the load balancer if it needs the port.
- * The remaining nodes go to the first apps.
+ * Finds fixed ports that more instances need than there are nodes, and proposes how to divide the nodes. Every app with
+ * the port gets one node, and so does the load balancer if it needs the port. The remaining nodes go to the first apps.
  */
 function shareNodes(claims: readonly Claim[], nodeCount: number, routed: ReadonlySet<number>): Finding[] {
   const reported = new Set<Workload>();

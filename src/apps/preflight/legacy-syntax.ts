@@ -1,5 +1,5 @@
 /** Finds what older versions of Marathon, or other clusters, accept but the local Marathon 1.11 rejects. */
-import { isObject } from '../../protocols/marathon/definition/json-check.ts';
+import { isObject } from '../../support/is-object.ts';
 import { valueAt } from '../../support/value-at.ts';
 import { fitTypes } from '../definitions/fit-types.ts';
 import type { Json } from '../definitions/map-strings.ts';

@@ -20,7 +20,8 @@ export function listAgentNodes({ config, plan }: LocalCluster): AgentNode[] {
   const addresses = new Set<string>();
   return config.nodes.map(({ name, cpus, mem, disk, gpus, attributes }, i) => {
     const site = plan?.nodes.find((node) => node.name === name)?.site;
-    // Agents have their addresses as host names. Before there is a plan, an address for documentation stands in.
+    // Agents use their addresses as host names. Without a plan, use an address from the range reserved for
+    // documentation.
     const hostname = site?.address ?? `192.0.2.${i + 1}`;
     const hasFixedPorts = !addresses.has(hostname);
     addresses.add(hostname);
@@ -31,7 +32,10 @@ export function listAgentNodes({ config, plan }: LocalCluster): AgentNode[] {
   });
 }
 
-/** Whether the user sets one of a program's flags directly. The check can't know its effect then, and stays silent. */
+/**
+ * Whether the user sets one of these flags of a component directly. The affected checks are then skipped, because the
+ * flag's effect is unknown.
+ */
 export function isOverridden(config: ClusterConfig, component: Component, ...flags: string[]): boolean {
   const { env, flags: given } = config.components[component];
   const names = [...Object.keys(env), ...Object.keys(given)].map((name) =>

@@ -1,3 +1,5 @@
+// The preflight check finds what keeps production definitions from working on the local cluster, before they are
+// deployed. The other files of this folder hold the individual checks, which are pure functions.
 import { checkAddresses } from './addresses.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHostPorts } from './host-ports.ts';

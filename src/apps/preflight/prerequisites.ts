@@ -155,7 +155,10 @@ export function checkPlaceholders(workload: Workload): Finding[] {
   });
 }
 
-/** Finds what gives an app access to this machine. In production it only reaches a server that is meant for that. */
+/**
+ * Finds writable host volumes and privileged containers. In production they expose a dedicated server, but here the
+ * developer's machine.
+ */
 export function checkHostAccess(workload: Workload): Finding[] {
   const { spec } = workload;
   const container = appOf(workload)?.container;

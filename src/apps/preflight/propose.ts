@@ -16,11 +16,11 @@ import type { Finding, LocalCluster, Prerequisites, Workload } from './types.ts'
 import { readWorkloads } from './workloads.ts';
 
 export interface Proposal {
-  /** The findings whose fixes the configuration gets, in the order in which their patches apply. */
+  /** The findings whose fixes go into the configuration, in the order in which their patches apply. */
   solved: Finding[];
   /** Undefined if the nodes stay as they are. */
   nodes?: { list: readonly NodeConfig[]; apps: string[] } | undefined;
-  /** What the user has to decide, or should know. */
+  /** The findings that the user has to decide on, or should know about. */
   unsolved: Finding[];
 }
 
@@ -78,7 +78,7 @@ function stillMissing(missing: Prerequisites, { network, secrets }: ClusterConfi
   };
 }
 
-/** Images may contain addresses that no definition shows. So the names that an app has in production are provided. */
+/** Proposes the names that an app has in production, because images may call addresses that no definition shows. */
 function anticipate(workload: Workload, { platform, network }: ClusterConfig): Finding[] {
   const problem = 'other apps may call it by this name';
   const names = listRegisteredNames(workload).map((name) => `${name}.service.consul`);

@@ -15,14 +15,21 @@ import { publicRole } from './roles.ts';
 import type { Finding, Workload } from './types.ts';
 import { appOf } from './workloads.ts';
 
-const remedy = adaptCommands(
-  'Raise `cpus`, `mem`, `disk` or `gpus` under `nodes` in devcluster.yml, and run `devcluster up`. Nodes may declare more than this machine has.',
-);
+function reportShortage(workload: Workload, field: string, problem: string): Finding {
+  const remedy = adaptCommands(
+    'Raise `cpus`, `mem`, `disk` or `gpus` under `nodes` in devcluster.yml, and run `devcluster up`. Nodes may declare more than this machine has.',
+  );
+  return createFinding(workload, {
+    kind: 'resources',
+    field,
+    problem,
+    remedy,
+    fix: { type: 'size' },
+    blocks: 'placement',
+  });
+}
 
-const reportShortage = (workload: Workload, field: string, problem: string) =>
-  createFinding(workload, { kind: 'resources', field, problem, remedy, fix: { type: 'size' }, blocks: 'placement' });
-
-/** Finds an app whose instances don't fit on the nodes, even if it has them for itself. */
+/** Finds an app whose instances don't fit on the nodes, even without any other app there. */
 export function checkNodeSize(workload: Workload, nodes: readonly AgentNode[]): Finding[] {
   const demand = resourcesOf(workload);
   const { roles } = acceptedRolesOf(workload);

@@ -7,9 +7,9 @@ import type { AppDefinition } from '../../protocols/marathon/types.ts';
 export interface Workload {
   id: string;
   file: string;
-  /** Findings name the fields of this form, and patches change it. */
+  /** The definition as written. Findings name its fields, and patches change it. */
   written: Readonly<Record<string, unknown>>;
-  /** The same with Marathon's defaults, and without legacy fields. */
+  /** The definition with Marathon's defaults, and without legacy fields. */
   spec: AppDefinition | PodDefinition;
 }
 
@@ -18,11 +18,11 @@ export interface LocalCluster {
   config: ClusterConfig;
   /** `init` has no plan, since the cluster doesn't exist yet. */
   plan?: ClusterPlan | undefined;
-  /** Whether root owns it. */
+  /** Whether the cluster runs as root. */
   isRoot?: boolean;
 }
 
-/** What the definitions need from this machine, or which of that is missing. */
+/** Things that definitions need on the host machine. The same type lists those that are missing. */
 export interface Prerequisites {
   dockerNetworks: ReadonlySet<string>;
   files: ReadonlySet<string>;
@@ -58,7 +58,7 @@ export interface Finding {
     | 'host-access';
   file: string;
   app: string;
-  /** A path as patches write it. */
+  /** The field's path, in the syntax of patches. */
   field: string;
   problem: string;
   remedy: string;

@@ -16,9 +16,9 @@ interface SecretSurroundings extends Pick<SecretSources, 'folder'> {
 }
 
 /**
- * Copies the configured secrets to the store, where agents find them.
- * @returns the names of those that changed, and a sentence for each one that couldn't be read, which keeps its stored
- *   value
+ * Copies the configured secrets to the store, where agents find them. A secret whose source can't be read keeps its
+ * stored value.
+ * @returns the names of the secrets that changed, and a message for each one that couldn't be read
  */
 export async function storeConfiguredSecrets(
   store: SecretStore,
@@ -34,7 +34,7 @@ export async function storeConfiguredSecrets(
       return undefined;
     });
     if (value === undefined) continue;
-    // Unchanged ones aren't written, so that their file times show when they changed.
+    // An unchanged secret isn't rewritten, so that its file's time shows when it last changed.
     const stored = (await store.has(name)) ? await store.read(name) : undefined;
     if (stored?.equals(value)) continue;
     await store.set(name, value);
@@ -58,8 +58,8 @@ async function readSource(source: SecretSource, { env, folder }: SecretSurroundi
 }
 
 /**
- * What a file or standard input means as a secret: one line of text without the byte order mark and the newline that
- * editors and `echo` add. Several lines, such as a key, and binary data stay as they are, byte for byte.
+ * Extracts a secret from the content of a file or standard input. A single line of text loses the byte order mark and
+ * the newline that editors and `echo` add. Several lines, such as a key, and binary data are kept byte for byte.
  */
 export function secretIn(bytes: Buffer): Buffer {
   const isUtf16 = ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2));
@@ -70,7 +70,7 @@ export function secretIn(bytes: Buffer): Buffer {
   } catch {
     return bytes;
   }
-  // Random bytes may begin like UTF-16 too, but then hold other characters than those of Latin script.
+  // Random bytes may start with a UTF-16 mark too, but then they decode to characters outside the Latin script.
   const [, line] = /^(?:\xef\xbb\xbf)?([ -~\x80-\u024f]*)(?:\r*\n|\r)?$/.exec(text) ?? [];
   return line === undefined ? bytes : Buffer.from(line, isUtf16 ? 'utf8' : 'latin1');
 }

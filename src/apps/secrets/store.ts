@@ -18,7 +18,7 @@ export interface SecretStore {
   set(name: string, value: string | Buffer): Promise<void>;
   /** @throws DevclusterError notFound */
   read(name: string): Promise<Buffer>;
-  /** @returns whether there was one */
+  /** @returns whether the secret existed */
   remove(name: string): Promise<boolean>;
 }
 
@@ -31,7 +31,7 @@ export function secretPath(name: string): string {
 
 const isSecretPath = (path: string) => path.split('/').every((step) => stepPattern.test(step));
 
-/** @param folder created with the first secret */
+/** @param folder the store's folder, which is created when the first secret is set */
 export function createSecretStore(folder: string): SecretStore {
   const fileOf = (name: string) => join(folder, checkSecretName(name));
   const has = async (name: string) => (await changed(fileOf(name))) !== undefined;
@@ -78,18 +78,19 @@ export function createSecretStore(folder: string): SecretStore {
     async remove(name) {
       const there = await has(name);
       if (there) await rm(fileOf(name), { force: true });
-      // Folders that are empty now would be in the way of secrets with their names.
-      for (let path = dirname(fileOf(name)); path !== folder; path = dirname(path))
-        if (
-          !(await rmdir(path).then(
-            () => true,
-            () => false,
-          ))
-        )
-          break;
+      await removeEmptyParents(fileOf(name), folder);
       return there;
     },
   };
+}
+
+/** Removes the empty folders between a file and `root`, because they would block secrets with their names. */
+async function removeEmptyParents(file: string, root: string): Promise<void> {
+  try {
+    for (let path = dirname(file); path !== root; path = dirname(path)) await rmdir(path);
+  } catch {
+    // This folder has other secrets or doesn't exist, so the folders above it stay.
+  }
 }
 
 /** On most Macs, names that differ only in their case are one file. */
@@ -126,7 +127,10 @@ async function changed(file: string): Promise<Date | undefined> {
   }
 }
 
-/** All values, and the lines of multi-line ones, since a key may be printed line by line. */
+/**
+ * Lists the texts to redact from output: all values, and the lines of multi-line values, because a key may be printed
+ * line by line.
+ */
 export async function storedValues(store: SecretStore): Promise<string[]> {
   const names = await store.list().catch(() => []);
   const values = await Promise.all(names.map(({ name }) => store.read(name).then(String, () => '')));

@@ -1,3 +1,4 @@
+// Hashes the files that git has no diff for, as a part of a source folder's version.
 import { createHash, type Hash } from 'node:crypto';
 import { closeSync, lstatSync, openSync, readlinkSync, readSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
@@ -13,13 +14,13 @@ const timePrecisionMs = 2000;
 const batchSize = 500;
 
 interface Digest {
-  /** Unlike the time of modification, programs can't set it back. */
+  /** The cache uses the change time because, unlike the modification time, programs can't set it back. */
   ctimeMs: number;
   ino: number;
   hash: string;
 }
 
-/** Of the folders with many files, by folder and name. */
+/** Caches the digests for folders with many files, by folder and file name. */
 const digests = new Map<string, Map<string, Digest>>();
 
 /**
@@ -47,7 +48,7 @@ export async function addFiles(
 
 async function addDigests(hash: Hash, folder: string, names: readonly string[], buffer: Buffer): Promise<void> {
   const known = digests.get(folder) ?? new Map<string, Digest>();
-  // Deleted files would add up.
+  // Clear the cache when it has many entries for deleted files, so that it doesn't grow forever.
   if (known.size > 2 * names.length) known.clear();
   digests.set(folder, known);
   const settledBefore = Date.now() - timePrecisionMs;
@@ -85,14 +86,17 @@ async function addContent(hash: Hash, path: string, stats: Stats | undefined, bu
       if (left > 0) await setImmediate();
     }
   } catch {
-    // Deleted meanwhile, or not readable: it can't be part of a build either.
+    // The file was deleted meanwhile or isn't readable, so it can't be part of a build either.
   } finally {
     if (file !== undefined) closeSync(file);
   }
   return hash;
 }
 
-/** Names the deepest folder with most of the files or, if there is none, the fullest one. */
+/**
+ * Formats the warning about many files. It names the deepest folder that holds over 90% of them, or else the fullest
+ * folder.
+ */
 function describeMany(folder: string, names: readonly string[]): string {
   const counts = new Map<string, number>();
   for (const name of names)

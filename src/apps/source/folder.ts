@@ -12,7 +12,8 @@ import {
 import { gitFacts, hasCommit } from './git.ts';
 
 /**
- * The folder whose files a version of an app runs, in its present state; undefined if it runs from none.
+ * Finds the folder whose files a version of an app runs, with its current git state. Returns undefined if the app runs
+ * from no folder.
  * @param other another version of the app, which may have the labels that this one lacks
  */
 export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
@@ -20,13 +21,18 @@ export async function findSourceFolder(app: StoredVersion, other?: StoredVersion
   return path === undefined ? undefined : { path, git: await gitFacts(path).catch(() => undefined) };
 }
 
-/** The labels that an app needs if its tasks are replaced now; undefined if its own are still true. */
+/**
+ * Returns the labels that an app needs if its tasks are replaced now, or undefined if its labels are still accurate.
+ */
 export async function renewedLabels(app: StoredVersion): Promise<Record<string, string> | undefined> {
   const folder = commitOf(app) === undefined ? undefined : await findSourceFolder(app);
   return folder?.git && !hasFilesOf(folder, app) ? labelsFor(app, folder, new Date()) : undefined;
 }
 
-/** Earlier releases didn't label the folder: it is the first one in the definition whose repository has the commit. */
+/**
+ * Finds the folder of an app that an earlier release deployed without the folder label. It is the first folder in the
+ * definition whose repository has the commit.
+ */
 async function unlabelledFolder(app: StoredVersion, label: string | undefined): Promise<string | undefined> {
   const [commit] = /^[0-9a-f]{40,}/.exec(label ?? '') ?? [];
   if (commit === undefined) return undefined;

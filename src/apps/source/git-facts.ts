@@ -1,4 +1,4 @@
-/** Facts about the deployed source, for templates and labels. */
+/** The git state of a source folder, for templates and labels. */
 export interface GitFacts {
   /** The full hash of HEAD. */
   commit: string;
@@ -8,8 +8,8 @@ export interface GitFacts {
   /** Whether the folder has uncommitted changes. */
   dirty: boolean;
   /**
-   * Identifies the folder's content: the last commit that changed it, with `-dirty.<content hash>` if it differs from
-   * that.
+   * Identifies the folder's content. It is the last commit that changed the folder, followed by `-dirty.<content hash>`
+   * if there are uncommitted changes.
    */
   version: string;
   /** The working tree's top folder. */

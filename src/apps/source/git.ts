@@ -7,9 +7,9 @@ import { gitIn } from './run-git.ts';
 import { hashOfChanges, listFiles } from './uncommitted.ts';
 
 /**
- * The state of the git repository that contains a folder.
- * @param warn told about untracked files that make this slow
- * @throws DevclusterError usage outside of a repository, or in one without a commit; missing without git
+ * Reads the git state of a folder.
+ * @param warn called if many untracked files make this slow
+ * @throws DevclusterError usage outside a repository or in one without a commit, missing if git isn't installed
  */
 export async function gitFacts(folder: string, warn = (_text: string) => {}): Promise<GitFacts> {
   const git = gitIn(folder);
@@ -64,29 +64,30 @@ export function hasCommit(folder: string, commit: string): Promise<boolean> {
   );
 }
 
+/** Converts a failure of git to an error with a hint. Only git's stderr tells the causes apart. */
 function explain(error: unknown, folder: string): DevclusterError {
-  const { said = '' } = error as { said?: string };
+  const { stderr = '' } = error as { stderr?: string };
   if (isMissingProgram(error, 'git'))
     return new DevclusterError('missing', 'NO_GIT', '`git` is not on the PATH', {
       hint: 'Install git, or leave {{git.…}} and {{image}} out of the definition.',
       cause: error,
     });
-  if (/^(xcode-select|xcrun): /m.test(said))
+  if (/^(xcode-select|xcrun): /m.test(stderr))
     return new DevclusterError('missing', 'NO_GIT', "This Mac has no git yet: it comes with Apple's developer tools", {
       hint: 'Run `xcode-select --install`, or leave {{git.…}} and {{image}} out of the definition.',
       cause: error,
     });
-  if (/not a git repository/i.test(said))
+  if (/not a git repository/i.test(stderr))
     return new DevclusterError('usage', 'NOT_A_REPOSITORY', `${folder} is not in a git repository`, {
       hint: 'Run `git init` and commit, or leave {{git.…}} and {{image}} out of the definition.',
       cause: error,
     });
-  if (/Needed a single revision|unknown revision|ambiguous argument/i.test(said))
+  if (/Needed a single revision|unknown revision|ambiguous argument/i.test(stderr))
     return new DevclusterError('usage', 'NO_COMMIT', `The git repository of ${folder} has no commit yet`, {
       hint: 'Commit first: the commit names what is deployed.',
       cause: error,
     });
-  return new DevclusterError('unexpected', 'GIT_FAILED', `git failed in ${folder}: ${said || String(error)}`, {
+  return new DevclusterError('unexpected', 'GIT_FAILED', `git failed in ${folder}: ${stderr || String(error)}`, {
     cause: error,
   });
 }

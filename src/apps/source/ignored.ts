@@ -3,25 +3,28 @@ import { basename, dirname, join } from 'node:path';
 import { valueOr } from '../../support/errors.ts';
 import { gitIn } from './run-git.ts';
 
-/** A path whose folders are no symbolic links, and the top folder of its working tree. */
+/** A path whose parent folders aren't symbolic links, and the top folder of its working tree. */
 interface Entry {
   path: string;
   root: string | undefined;
 }
 
-/** Where a folder really is, and the symbolic links in its path. */
+/** A folder's resolved path, and the symbolic links that led there. */
 interface Place extends Entry {
   links: Entry[];
 }
 
-/** The files that git doesn't ignore, and that aren't behind a link that it ignores; outside of a repository, all. */
+/**
+ * Drops the files that git ignores, and those behind a symbolic link that git ignores. Files outside a repository are
+ * kept.
+ */
 export async function withoutIgnored(files: readonly string[]): Promise<string[]> {
   const places = new Map<string, Place>();
   const entries = files.map((file): Entry[] => {
     const { path, root, links } = placeOf(dirname(file), places);
     return [...links, { path: join(path, basename(file)), root }];
   });
-  // git refuses paths in a submodule or behind a link, so each working tree is asked about its own.
+  // git rejects paths in a submodule or behind a link, so query each working tree for its own paths.
   const trees = new Map<string, Set<string>>();
   for (const { path, root } of entries.flat()) if (root) trees.set(root, (trees.get(root) ?? new Set()).add(path));
   const ignored = new Set<string>();
@@ -33,7 +36,10 @@ export async function withoutIgnored(files: readonly string[]): Promise<string[]
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
 
-/** @param folder need not exist any more */
+/**
+ * Resolves the symbolic links in a folder's path, and caches the result. The folder need not exist any more.
+ * @param folder need not exist any more
+ */
 function placeOf(folder: string, known: Map<string, Place>): Place {
   const find = (): Place => {
     if (folder === '/') return { path: folder, root: undefined, links: [] };

@@ -1,3 +1,4 @@
+// Names, builds and pushes the Docker image that `{{image}}` stands for.
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,7 +14,7 @@ export const imageLabels = {
   version: 'devcluster.deploy.version',
 } as const;
 
-/** How names of images begin unless the user chooses one. */
+/** The prefix of an image's name, unless the user chooses the name. */
 export const builtHere = 'devcluster/';
 
 /**
@@ -32,8 +33,8 @@ const registry = String.raw`(?:[a-zA-Z0-9.-]+|\[[a-fA-F0-9:]+\])(?::\d+)?`;
 const repositoryName = new RegExp(`^(?:${registry}/)?${pathComponent}(?:/${pathComponent})*$`);
 
 /**
- * An image's name: the user's choice, or one made from the working tree's name and the folder's path in it; tagged with
- * the content's version. Two folders that one commit has changed have the same version, and so need different names.
+ * Returns the image's name, tagged with the folder's version. The default name has the working tree's name and the
+ * folder's path, because two folders that one commit changed have the same version.
  * @throws DevclusterError usage if Docker wouldn't accept the user's choice
  */
 export function imageName(git: Pick<GitFacts, 'name' | 'path' | 'version'>, repository?: string): string {
@@ -56,7 +57,10 @@ const wordsOf = (name: string) =>
     .replace(/[^a-z0-9]+/g, '-')
     .replace(/^-+|-+$/g, '');
 
-/** What Docker takes as it is, or else words with a hash, so that `Web` and `web` differ. */
+/**
+ * Keeps a folder name that Docker accepts. Any other name is simplified and gets a hash, so that `Web` and `web`
+ * differ.
+ */
 function partOfName(folder: string): string {
   if (/^[a-z0-9]+([._-][a-z0-9]+)*$/.test(folder)) return folder;
   const hash = createHash('sha256').update(folder).digest('hex').slice(0, 6);
@@ -133,14 +137,14 @@ async function inspect(name: string, format: string, signal: AbortSignal): Promi
 }
 
 /**
- * Identifies what containers get from an image: its files and settings, but not its name, nor the labels with the
- * version that it was built from.
+ * Hashes an image's files and settings. The hash ignores the image's name, and the labels with the version that it was
+ * built from.
  * @returns undefined if there is no such image
  */
 export async function contentOfImage(name: string, signal: AbortSignal): Promise<string | undefined> {
   const described = await inspect(name, '[{{json .RootFS}},{{json .Config}}]', signal);
   if (described === undefined) return undefined;
-  // `Image` is the step of the build before the last one.
+  // `Image` is the id of the previous build step, which says nothing about the content.
   const [files, { Image: _, Labels, ...settings }] = JSON.parse(described) as [object, Record<string, unknown>];
   const own: readonly string[] = Object.values(imageLabels);
   const labels = Object.entries(Labels ?? {}).filter(([label]) => !own.includes(label));

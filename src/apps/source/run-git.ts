@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 
-/** Runs git and returns its output. Its errors have git's message in `said`. */
+/** Runs git and returns its output. Its errors have git's message in `stderr`. */
 export type Git = (args: readonly string[], input?: string) => Promise<Buffer>;
 
 export function gitIn(folder: string, env = process.env): Git {
@@ -8,7 +8,7 @@ export function gitIn(folder: string, env = process.env): Git {
   return (args, input = '') =>
     new Promise((resolve, reject) => {
       const child = execFile('git', ['-C', folder, ...args], options, (error, stdout, stderr) => {
-        if (error) reject(Object.assign(error, { said: stderr.toString('utf8').trim() }));
+        if (error) reject(Object.assign(error, { stderr: stderr.toString('utf8').trim() }));
         else resolve(stdout);
       });
       // A program that doesn't read its input may already have ended.

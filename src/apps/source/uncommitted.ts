@@ -1,3 +1,4 @@
+// Hashes a folder's uncommitted changes, including untracked files, submodules and the targets of symbolic links.
 import { createHash } from 'node:crypto';
 import { existsSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -6,11 +7,14 @@ import { isWithin } from '../../support/links.ts';
 import { addFiles, manyFiles } from './file-hashes.ts';
 import { type Git, gitIn } from './run-git.ts';
 
-/** The files of a folder, and those that its symbolic links lead to in the same working tree. Names are relative to it. */
+/**
+ * The files of a folder, and the files in the same working tree that its symbolic links lead to. Names are relative to
+ * `folder`.
+ */
 export interface SourceFiles {
   folder: string;
   pathspecs: string[];
-  /** Those that git doesn't ignore; a nested repository is one name that ends with a slash. */
+  /** The untracked files that git doesn't ignore. A nested repository is one name that ends with a slash. */
   untracked: string[];
   submodules: string[];
   /** Files that `git status` skips (assume-unchanged, skip-worktree), with their object names in the index. */
@@ -22,7 +26,10 @@ type Warn = (text: string) => void;
 /** Entries of `ls-files --stage -v` other than ordinary files: status tag, mode, object name and path. */
 const unusualEntries = /(?<=^|\0)(?!H 100)(\S) (\d+) (\w+) \d\t([^\0]+)/g;
 
-/** @param folder without symbolic links, like `root`, the top folder of its working tree */
+/**
+ * Lists a folder's files. Neither `folder` nor `root`, the top of its working tree, may contain symbolic links.
+ * @param folder without symbolic links, like `root`, the top folder of its working tree
+ */
 export async function listFiles(git: Git, folder: string, root: string, paths = ['.']): Promise<SourceFiles> {
   const pathspecs = paths.map((path) => (path === '.' ? path : `:(literal)${path}`));
   const [index, others] = await Promise.all([
@@ -53,8 +60,8 @@ function outermostRepository(root: string, path: string): string | undefined {
 }
 
 /**
- * A hash of what differs from HEAD; undefined if nothing does. Apps carry it in a label, so computing it differently for
- * the same files replaces their tasks.
+ * Hashes what differs from HEAD, or returns undefined if nothing does. Apps carry the hash in a label, so a change of
+ * this algorithm would replace their tasks.
  */
 export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): Promise<string | undefined> {
   const { folder, pathspecs, untracked } = files;
@@ -78,7 +85,7 @@ export async function hashOfChanges(git: Git, files: SourceFiles, warn: Warn): P
 }
 
 async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): Promise<string[]> {
-  // A sparse checkout lacks most of them.
+  // In a sparse checkout, most skipped files don't exist.
   const names = [...skipped.keys()].filter((name) => !name.includes('\n') && statsOf(folder, name)?.isFile());
   if (names.length === 0) return [];
   const paths = names.map((name) => `${join(folder, name)}\n`).join('');
@@ -87,12 +94,12 @@ async function editedAmongSkipped(git: Git, { folder, skipped }: SourceFiles): P
 }
 
 /**
- * Identifies what the outer repository doesn't know of one inside it; undefined if there is nothing.
- * @param isUntracked whether the outer one doesn't know its commit either
+ * Identifies the state of a nested repository that the outer one doesn't track. Returns undefined if there is none.
+ * @param isUntracked whether the outer repository doesn't track the nested one's commit either
  */
 async function stateOfRepository(folder: string, isUntracked: boolean, warn: Warn): Promise<string | undefined> {
   if (!existsSync(join(folder, '.git'))) return undefined;
-  // In a git hook, these name the outer repository.
+  // In a git hook, these variables point to the outer repository.
   const { GIT_DIR, GIT_WORK_TREE, GIT_INDEX_FILE, ...env } = process.env;
   const git = gitIn(folder, env);
   const head = await git(['rev-parse', '--show-toplevel', '--verify', 'HEAD^{tree}']).catch(() => '');
@@ -101,7 +108,7 @@ async function stateOfRepository(folder: string, isUntracked: boolean, warn: War
     const changes = await hashOfChanges(git, await listFiles(git, folder, folder), warn);
     return isUntracked ? `${tree} ${changes ?? ''}` : changes;
   }
-  // It has no commit yet, or git refuses it, as it does with those of other users.
+  // The repository has no commit yet, or git rejects it because another user owns it. Hash all its files instead.
   const hash = createHash('sha256');
   await addFiles(hash, folder, filesBelow(folder, '.').sort(), warn);
   return hash.digest('hex');

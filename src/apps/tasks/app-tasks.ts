@@ -1,3 +1,4 @@
+// Finds the tasks of an app or group, or a task by a part of its id.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MesosClient, TaskState } from '../../clients/mesos.ts';
 import { isWithin, safePath } from '../../protocols/marathon/definition/path-id.ts';
@@ -24,14 +25,14 @@ export async function liveTasks(marathon: Pick<MarathonClient, 'tasks' | 'pods'>
 
 /** Which tasks of an app, or of the apps in a group, to read. */
 export interface TaskWish {
-  /** Also those that have ended, if Mesos still knows them. */
+  /** Whether to include the ended tasks that Mesos still knows. */
   finished: boolean;
 }
 
 /**
- * Finds the tasks whose output tells about an app: the running ones or, if there are none (as with an app that keeps
- * crashing), the one that ended last. When called again, it adds tasks that have started since, however short they
- * lived.
+ * Returns a function that lists the tasks whose output to show for an app. These are the running tasks or, if none
+ * runs, the one that ended last. Later calls also include all tasks that have ended since the first call, however
+ * briefly they ran.
  * @throws DevclusterError notFound, on the first call only, for an id that is neither an app nor a group
  */
 export function createTaskFinder(

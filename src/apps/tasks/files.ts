@@ -1,3 +1,4 @@
+// Reads text from a task's stdout and stderr through the agent's files API.
 import { checkFailureNote, maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 import { excerptOf } from '../../support/informative-line.ts';
 import { sizeText } from '../../support/size-text.ts';
@@ -12,8 +13,8 @@ export interface Piece {
 }
 
 /**
- * Reads the text of a file from `from` on, at most about 64 kB. The files API returns bytes as text, in which invalid
- * UTF-8 becomes U+FFFD. That hides how many bytes were read, so such a piece is read again with a known length.
+ * Reads up to about 64 kB of text from the offset `from`. The files API turns invalid UTF-8 into U+FFFD, which hides
+ * how many bytes were read, so such a chunk is read again with an explicit length.
  */
 export async function readPiece(read: ReadFile, file: string, from: number): Promise<Piece> {
   const { data, offset: answered } = await read(file, from);
@@ -25,7 +26,7 @@ export async function readPiece(read: ReadFile, file: string, from: number): Pro
   if (length === 0) return piece('', 0);
   const exact = await read(file, offset, length);
   if (exact.offset > offset) return readPiece(read, file, from);
-  // The end of the piece may have split a character, which is left to the next piece.
+  // The end of the chunk may have split a character. Leave that character to the next chunk.
   const whole = exact.data.replace(/\ufffd{1,3}$/, '');
   const missing = length - byteLength(whole);
   if (missing > 0 && missing < 4 && whole !== '') return piece(whole, length - missing);
@@ -44,8 +45,8 @@ function byteLength(text: string): number {
 }
 
 /**
- * Lines that agents themselves write to a task's stderr: ours about the files they fetch, the real one and its
- * executors about everything.
+ * Matches the lines that agents write to a task's stderr: the embedded agent's about fetched files, and the log lines
+ * of the upstream agent and its executors.
  */
 const agentLine = /^(Fetching URI '|[IWE]\d{4} [\d:.]+ +\d+ \w+\.cpp:\d+\] ).*\n?/;
 
@@ -53,7 +54,7 @@ export function withoutAgentLines(text: string): string {
   return text.replace(new RegExp(agentLine, 'gm'), '');
 }
 
-/** The last lines that a task wrote to stderr or, if there are none, to stdout, with its error if that is further up. */
+/** Returns the last lines of stderr, or of stdout if stderr has none. An error message further up is included too. */
 export async function lastLines(read: ReadFile, count: number): Promise<string[]> {
   for (const file of ['stderr', 'stdout']) {
     const lines = (await readEnd(read, file)).filter(
@@ -64,7 +65,7 @@ export async function lastLines(read: ReadFile, count: number): Promise<string[]
   return [];
 }
 
-/** How a task's health check has failed last, such as `exited with 127: sh: curl: not found`. */
+/** Returns the last failure of a task's health check, such as `exited with 127: sh: curl: not found`. */
 export async function lastCheckFailure(read: ReadFile): Promise<string | undefined> {
   return (await readEnd(read, 'stderr'))
     .findLast((line) => line.includes(checkFailureNote))

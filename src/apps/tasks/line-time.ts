@@ -1,4 +1,4 @@
-/** How lines state their time. The month is a number or a name. */
+/** The timestamp formats of common logs. The month is a number or a name. */
 const formats: readonly RegExp[] = [
   // ISO 8601, syslog (RFC 5424), nginx's error log, Go's `log`
   /(?<year>\d{4})[-/](?<month>\d\d)[-/](?<day>\d\d)[T ](?<time>\d\d:\d\d:\d\d)(?:[.,](?<fraction>\d{1,3})\d*)?(?<zone>Z| ?[+-]\d\d:?\d\d)?/,
@@ -10,7 +10,10 @@ const formats: readonly RegExp[] = [
   /^[A-Z](?<year>\d{4})?(?<month>\d\d)(?<day>\d\d) (?<time>\d\d:\d\d:\d\d)\.(?<fraction>\d{3})/,
 ];
 
-/** The time in a JSON line, where it may be the last field: seconds or milliseconds since 1970, or text after this. */
+/**
+ * Matches a JSON line up to its time field, which may come last. It captures a numeric time; a textual one follows the
+ * match.
+ */
 const inJson = /^\s*\{.*?"(?:time|@?timestamp|ts)":\s*(?:(\d{13}|\d{10}(?:\.\d+)?)\b)?/;
 
 const dayMs = 864e5;

@@ -16,25 +16,30 @@ import {
 } from './stream-reader.ts';
 
 export interface TaskLogOptions {
-  /** How many of the last lines of each file to begin with, by task or for those that exist at first; default: all. */
+  /**
+   * How many existing lines of each file to show, by default all. A number only applies to the tasks that exist at the
+   * start.
+   */
   tail?: number | ((taskId: string) => number | undefined) | undefined;
   /**
-   * Only lines written since this time, in milliseconds since 1970, according to the times in the lines. If a task's
-   * lines have no times, all of them are shown if it has written anything since.
+   * Skips lines whose timestamps are before this time, in milliseconds since 1970. If a task's lines have no
+   * timestamps, all of them are shown, provided that it has written anything since.
    */
   since?: number | undefined;
   follow: boolean;
-  /** Whether to pass on lines that have no end yet, too. */
+  /** Whether to also emit a line that has no newline yet. */
   showsUnfinished?: boolean | undefined;
   streams: readonly ('stdout' | 'stderr')[];
   signal: AbortSignal;
   /** The tasks to follow; called again while following, so that new ones are included. */
   tasks: () => Promise<readonly Pick<Task, 'id'>[]>;
-  /** Called once for each task whose agent can't be reached; without it, the first one is an error. */
+  /**
+   * Called once for each task whose agent can't be reached. Without this callback, an unreachable agent is an error.
+   */
   onUnreachable?(error: unknown): void;
 }
 
-/** The files API can't report new data; the real `mesos tail` polls, too. */
+/** The files API can't push new data, so it is polled, as the upstream `mesos tail` does. */
 const pollMs = 400;
 
 /**
@@ -52,6 +57,22 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     away.add(id);
     return undefined;
   };
+  const tailOf = (id: string) => {
+    if (typeof options.tail === 'function') return options.tail(id);
+    return first?.has(id) ? options.tail : undefined;
+  };
+  const addTask = async (id: string, state: MasterState) => {
+    const { startedAt, hasEnded } = lifeOf(state, id);
+    const tail = tailOf(id);
+    const since = startedAt < (options.since ?? 0) ? options.since : undefined;
+    const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
+    // A task without a sandbox will have one in a later round.
+    if (!sandbox) return;
+    const reading = { tail, since, showsUnfinished: options.showsUnfinished };
+    const created = options.streams.map((stream) => createReader({ mesos, sandbox, stream }, reading, onLines));
+    for (const reader of created) reader.isComplete = hasEnded;
+    tasks.set(id, created);
+  };
   const addNew = async () => {
     const fresh = (await options.tasks()).map(({ id }) => id).filter((id) => !tasks.has(id));
     first ??= new Set(fresh);
@@ -59,21 +80,11 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     if (fresh.length === 0 && unfinished.length === 0) return;
     const state = await mesos.state();
     for (const reader of unfinished) reader.isComplete = lifeOf(state, reader.sandbox.taskId).hasEnded;
-    for (const id of fresh) {
-      const { startedAt, hasEnded } = lifeOf(state, id);
-      const tail = typeof options.tail === 'function' ? options.tail(id) : first.has(id) ? options.tail : undefined;
-      const since = startedAt < (options.since ?? 0) ? options.since : undefined;
-      const sandbox = await ifFound(mesos.sandbox(id, state)).catch(leaveOut(id));
-      // A task without a sandbox will have one in a later round.
-      if (!sandbox) continue;
-      const reading = { tail, since, showsUnfinished: options.showsUnfinished };
-      const created = options.streams.map((stream) => createReader(mesos, sandbox, stream, reading, onLines));
-      for (const reader of created) reader.isComplete = hasEnded;
-      tasks.set(id, created);
-    }
+    for (const id of fresh) await addTask(id, state);
   };
   await addNew();
-  // One after the other, so that runs that have ended are in their order. A running task may never pause.
+  // Read the files one by one, so that ended tasks appear in order. A running task may never stop writing, so it only
+  // gets one read here.
   for (const reader of readers())
     if (!options.follow) await readToEnd(reader);
     else if (!reader.isComplete) await readSome(reader, maxReadBytes);
@@ -105,11 +116,11 @@ export async function lastLinesOfStream(
   tail: number,
 ): Promise<string[]> {
   const found: string[][] = [];
-  await readToEnd(createReader(mesos, sandbox, stream, { tail }, ({ lines }) => found.push(lines)));
+  await readToEnd(createReader({ mesos, sandbox, stream }, { tail }, ({ lines }) => found.push(lines)));
   return found.flat();
 }
 
-/** When a task started to run, in milliseconds since 1970 or 0, and whether it has ended. */
+/** Returns when a task started, in milliseconds since 1970 or 0 if unknown, and whether it has ended. */
 function lifeOf({ frameworks = [], completed_frameworks = [] }: Partial<MasterState>, id: string) {
   const all = [...frameworks, ...completed_frameworks];
   const find = (tasks: TaskState[]) => tasks.find((task) => task.id === id);

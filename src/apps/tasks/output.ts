@@ -1,3 +1,4 @@
+// Streams a task's output as bytes, for jobs. logs.ts reads it line by line instead.
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
 import { maxRawReadBytes, wholeCharacters } from '../../protocols/mesos/files.ts';
 import { sleep } from '../../support/retry.ts';
@@ -7,7 +8,9 @@ import { readerOf } from './stream-reader.ts';
 
 type Stream = 'stdout' | 'stderr';
 
-/** Gets bytes that never end inside a character of UTF-8. Reading continues when the result has settled. */
+/**
+ * Receives output that never ends in the middle of a UTF-8 character. If it returns a promise, reading waits for it.
+ */
 export type OnOutput = (data: Buffer, stream: Stream) => unknown;
 
 /** The position in one of a task's two files. */
@@ -22,9 +25,9 @@ interface Cursor {
 const readAgainMs = 150;
 
 /**
- * Passes on everything that a task writes until it has ended. It continues after a gap, since only a write can show
- * that the reader has gone.
- * @throws Error in the end if a part of the output was lost
+ * Streams everything that a task writes, until the task has ended. It continues after a gap, because only a further
+ * write can reveal that the consumer has closed its pipe.
+ * @throws Error at the end, if a part of the output was lost
  */
 export async function copyTaskOutput(
   mesos: MesosClient,
@@ -76,7 +79,10 @@ async function readChunk({ mesos, sandbox, stream, offset }: Cursor, isLast: boo
   return { data: Buffer.from(stream === 'stderr' ? withoutAgentLines(text) : text), ...position };
 }
 
-/** On Linux, `>/dev/stderr` truncates the file. @throws Error if the file is gone, which reads like its end */
+/**
+ * Whether the task has truncated the file, as `>/dev/stderr` does on Linux.
+ * @throws Error if the file was removed, which would otherwise look like its end
+ */
 async function wasTruncated({ mesos, sandbox, stream, offset }: Cursor): Promise<boolean> {
   if (offset === 0 || (await mesos.read(sandbox, stream, -1)).offset >= offset) return false;
   if ((await mesos.modifiedAt(sandbox, stream)) !== undefined) return true;

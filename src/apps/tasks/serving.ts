@@ -2,7 +2,8 @@ import type { PodInstanceStatus, PodStatus } from '../../protocols/marathon/pods
 import type { AppInfo, Task } from '../../protocols/marathon/types.ts';
 
 /**
- * The tasks of an app that run and pass its health checks. Marathon's own counts include tasks of lost nodes.
+ * Lists the tasks of an app that run and pass its health checks. Marathon's own counts would include tasks on lost
+ * nodes.
  * @param liveIds the tasks that run according to their agents
  */
 export function listServingTasks({ tasks = [], healthChecks = [] }: AppInfo, liveIds: ReadonlySet<string>): Task[] {

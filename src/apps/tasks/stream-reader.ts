@@ -1,3 +1,5 @@
+// Reads one task's stdout or stderr line by line, applying `tail` and `since`. It copes with partial lines, truncated
+// files, and output that the agent has dropped.
 import type { MesosClient, Sandbox } from '../../clients/mesos.ts';
 import { maxRawReadBytes, maxReadBytes, type ReadFile, wholeCharacters } from '../../protocols/mesos/files.ts';
 import { droppedNotice, type Piece, readPiece, withoutAgentLines } from './files.ts';
@@ -9,53 +11,54 @@ export interface TaskLines {
   taskId: string;
   stream: 'stdout' | 'stderr';
   lines: string[];
-  /** Set if the task didn't write this line: it says that so many bytes of older output were dropped. */
+  /**
+   * Set if the only line is a notice from devcluster. The value is the number of bytes of older output that were
+   * dropped.
+   */
   dropped?: number;
-  /** Set if the only line has no end yet. It is passed on again when it has grown, and when it is whole. */
+  /** Set if the only line has no newline yet. The line is emitted again when it has grown, and when it is complete. */
   isUnfinished?: boolean;
 }
 
-/** Reading continues when the result has settled, so a slow consumer doesn't cost memory. */
+/** Receives lines. If it returns a promise, reading waits for it, so that a slow consumer doesn't cost memory. */
 export type OnLines = (lines: TaskLines) => unknown;
 
 export interface StreamOptions {
   /** How many of the last lines to begin with; default: all. */
   tail?: number | undefined;
   since?: number | undefined;
-  /** Whether to pass on a line that the task is slow to finish, such as a row of dots. */
+  /** Whether to emit a line that the task is slow to finish, such as a row of dots. */
   showsUnfinished?: boolean | undefined;
 }
 
-/** The position in a task's `stdout` or `stderr`, and what has been read but not passed on. */
+/** The position in a task's `stdout` or `stderr`, and the text that has been read but not yet emitted. */
 export interface StreamReader extends StreamOptions {
   readonly mesos: MesosClient;
   readonly sandbox: Sandbox;
   readonly stream: TaskLines['stream'];
   readonly onLines: OnLines;
   hasBegun: boolean;
-  /** Whether no more output is expected, so that an unfinished line or character is passed on. */
+  /** Whether no more output is expected, so that an unfinished line or character is emitted as it is. */
   isComplete: boolean;
   /** Whether the last read found nothing new. */
   isIdle: boolean;
   offset: number;
   /** The beginning of a line whose end hasn't been read. */
   pending: string;
-  /** The part of `pending` that was passed on as unfinished. */
+  /** The part of `pending` that was already emitted as an unfinished line. */
   shown: string;
   /** How many lines to leave out before the tail begins. */
   skip: number;
-  /** How many more lines are wanted. */
+  /** How many more lines to emit. */
   left: number;
-  /** Whether the next line is still too old. */
+  /** Whether the reader is still skipping lines from before `since`. */
   isOld: boolean;
   /** Dropped bytes, which are only mentioned if the line after them isn't too old. */
   dropped: number;
 }
 
 export function createReader(
-  mesos: MesosClient,
-  sandbox: Sandbox,
-  stream: TaskLines['stream'],
+  { mesos, sandbox, stream }: Pick<StreamReader, 'mesos' | 'sandbox' | 'stream'>,
   options: StreamOptions,
   onLines: OnLines,
 ): StreamReader {
@@ -71,7 +74,7 @@ export function createReader(
   return { mesos, sandbox, stream, onLines, ...options, ...position, isComplete: false, isOld: false, dropped: 0 };
 }
 
-/** Passes on the lines that the file has now. A task may write faster than this reads, so later ones are left out. */
+/** Emits the lines that the file has now. Later lines are left out, because a task may write faster than this reads. */
 export async function readToEnd(reader: StreamReader): Promise<void> {
   reader.left = reader.tail ?? reader.left;
   reader.isComplete = true;
@@ -86,7 +89,7 @@ export async function readToEnd(reader: StreamReader): Promise<void> {
 }
 
 /**
- * Passes on the next whole lines of a file that is followed.
+ * Emits the next complete lines of a file that is being followed.
  * @param length about how many bytes to read at most
  * @returns whether more may be waiting
  */
@@ -127,7 +130,10 @@ async function passUnfinished(reader: StreamReader): Promise<void> {
 /** The agent may drop the lines of a very fast writer between the search for them and their reading. */
 const tailAttempts = 5;
 
-/** Moves to the first wanted line. @returns the piece from there on, and the size that the file had */
+/**
+ * Seeks to the first line to emit.
+ * @returns the chunk from there on, and the file's size at that time
+ */
 async function begin(reader: StreamReader, length: number): Promise<{ piece: Piece; size: number }> {
   const { mesos, sandbox, stream, tail, since, isComplete: countsUnfinished } = reader;
   const read = readerOf(mesos, sandbox);
@@ -188,7 +194,7 @@ async function takePiece(reader: StreamReader, { text, next, dropped }: Piece): 
   if (reader.pending.length > longestLine) await flush(reader);
 }
 
-/** Passes on a line although its end hasn't been read. */
+/** Emits the pending line although its newline hasn't been read. */
 async function flush(reader: StreamReader): Promise<void> {
   const { pending, skip, left } = reader;
   reader.pending = '';

@@ -1,10 +1,10 @@
 import { maxReadBytes, type ReadFile } from '../../protocols/mesos/files.ts';
 
-/** In characters; longer lines are shown in pieces of about this length. */
+/** A line with more characters than this is split into parts of about this length. */
 export const longestLine = 1 << 20;
 
 interface Tail {
-  /** Where the tail ends, even if the file has grown since. */
+  /** The offset at which the tail ends, even if the file has grown since. */
   size: number;
   count: number;
   /** Whether text after the last newline is one of the lines. */
@@ -33,7 +33,7 @@ export async function findTail(
     }
     if (begin === size && countsUnfinished && !data.endsWith('\n')) lines++;
     lines += data.split('\n').length - 1;
-    // The first line is skipped then, so reading can begin after the rest of a character that the offset has cut.
+    // At least the first line will be skipped, so it is safe to start after a character that the offset has split.
     if (lines > count) return { offset: from + (/^\ufffd{1,3}/.exec(data)?.[0].length ?? 0), skip: lines - count };
     begin = from;
   }

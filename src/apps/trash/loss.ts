@@ -3,19 +3,26 @@ import { adaptCommands } from '../../support/command-lines.ts';
 /** What happens to the data of an app that is removed. */
 export interface DataLoss {
   app: string;
-  /** `later`: it goes to the trash when its node is back. The others say why there is no trash for it. */
+  /**
+   * `trash` means that the data moves to the trash now, and `later` that it does when its node is back. The other
+   * values name the reason why it is deleted.
+   */
   fate: 'trash' | 'later' | 'target' | 'upstream' | 'older' | 'disk';
 }
 
-const withoutTrash: Partial<Record<DataLoss['fate'], string>> = {
-  target: 'only the embedded agents of a cluster have a trash',
-  upstream: 'upstream agents have no trash',
-  older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
-  disk: 'volumes on path and mount disks have no trash',
-};
+/** Explains why the data can't go to the trash. Returns undefined if it can. */
+function explainMissingTrash(outcome: DataLoss['fate']): string | undefined {
+  const reasons: Partial<Record<DataLoss['fate'], string>> = {
+    target: 'only the embedded agents of a cluster have a trash',
+    upstream: 'upstream agents have no trash',
+    older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
+    disk: 'volumes on path and mount disks have no trash',
+  };
+  return reasons[outcome];
+}
 
 export function isRestorable({ fate }: DataLoss): boolean {
-  return withoutTrash[fate] === undefined;
+  return explainMissingTrash(fate) === undefined;
 }
 
 export function restoreCommand(app: string, id?: string): string {
@@ -23,7 +30,7 @@ export function restoreCommand(app: string, id?: string): string {
 }
 
 export function describeLoss({ app, fate }: DataLoss): string {
-  const why = withoutTrash[fate];
+  const why = explainMissingTrash(fate);
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
   const when = fate === 'later' ? ' when its node is back' : '';
   return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back.`;

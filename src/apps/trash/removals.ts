@@ -1,3 +1,5 @@
+// Groups the entries of the nodes' trash into removals, and plans how to restore them. Each entry is one persistent
+// volume.
 import { createHash } from 'node:crypto';
 import type { TrashEntry } from '../../protocols/trash.ts';
 import { parseVolume } from './volumes.ts';
@@ -8,19 +10,21 @@ export type Located = TrashEntry & { node: string };
 /** The volumes that an app lost together, on all nodes. */
 export interface Removal {
   id: string;
-  /** For a volume of another framework than Marathon, its persistence id. */
+  /** The app's id. For a volume of a framework other than Marathon, this is the persistence id. */
   app: string;
   reason: TrashEntry['reason'];
   removedAt: number;
   bytes: number;
-  /** An interrupted restore may have left one on two nodes. */
+  /** The volumes. After an interrupted restore, the same entry may be on two nodes. */
   entries: Located[];
   /** How many of its volumes weren't found. */
   missing: number;
   isUnfinished: boolean;
 }
 
-/** Without Marathon's note, each agent uses its own time for a removal. */
+/**
+ * Without Marathon's note, each agent records its own time for a removal, so entries this close together count as one.
+ */
 const togetherMs = 5000;
 
 const appOf = ({ volume }: TrashEntry) => parseVolume(volume)?.app ?? volume;
@@ -64,8 +68,8 @@ export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
 }
 
 /**
- * What `trash restore APP` takes: an unfinished restore, or else the newest removal, one with data if possible. After a
- * restore there is none, so that repeating the command doesn't replace the data again.
+ * Chooses the removal for `trash restore APP`: an unfinished restore, or else the newest removal, preferably with data.
+ * After a completed restore it chooses none, so that repeating the command doesn't replace the data again.
  */
 export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
   const own = removals.filter((each) => each.app === app);
@@ -75,8 +79,8 @@ export function defaultRemoval(removals: readonly Removal[], app: string): Remov
 }
 
 /**
- * The time of the removal that holds what a restore replaces. It stays the same while some of the data is in its volumes.
- * Otherwise it is after the app's other removals, whose times are by a clock that a test may have advanced.
+ * Returns the timestamp under which the data that a restore replaces goes to the trash. A resumed restore reuses its
+ * timestamp. A new one sorts after the app's other removals, whose clock a test may have advanced.
  */
 export function replacementTime({ app, entries }: Removal, removals: readonly Removal[], now: number): number {
   const begun = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
@@ -91,9 +95,10 @@ export interface Holder {
 }
 
 /**
- * Chooses a volume for each entry; undefined if one has none. The volumes of an instance stay together, also with those
- * that an interrupted restore has moved. Otherwise the youngest instances are taken, on the same node if possible.
- * @param holders the oldest first
+ * Chooses the volume into which each entry is restored, or returns undefined if an entry has none. The volumes of an
+ * instance stay together, also with those that an interrupted restore has moved. Otherwise the youngest instances are
+ * chosen, on the same node if possible.
+ * @param holders the app's instances, oldest first
  */
 export function assignVolumes(
   entries: readonly Located[],

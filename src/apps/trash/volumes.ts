@@ -2,7 +2,10 @@ import { fromSafePath } from '../../protocols/marathon/definition/path-id.ts';
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 
-/** The parts of Marathon's persistence ids, `shop_db#data#UUID`; undefined for those of other frameworks. */
+/**
+ * Parses one of Marathon's persistence ids, such as `shop_db#data#UUID`. Returns undefined for those of other
+ * frameworks.
+ */
 export function parseVolume(persistenceId: string): { app: string; name: string } | undefined {
   const [, path, name] = /^([^#]+)#(.+)#[0-9a-f-]{36}$/.exec(persistenceId) ?? [];
   return path === undefined || name === undefined ? undefined : { app: fromSafePath(path), name };

@@ -1,3 +1,5 @@
+// Fetches what a diagnosis needs from Marathon, Mesos and the apps themselves. The other files of this folder do no
+// I/O.
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../plan/task-address.ts';
@@ -18,7 +20,9 @@ import { type Evidence, findTroubles, type Trouble } from './trouble.ts';
 
 /** How many of a failing task's last lines are shown. */
 const shownLines = 10;
-/** The answers only add an explanation, so an agent that hangs must not delay it. A busy machine gets more time. */
+/**
+ * Evidence is optional, so a hanging agent must not delay the diagnosis. On a busy machine, the timeout is extended.
+ */
 const readTimeoutMs = 1000;
 
 export async function askMarathon(
@@ -36,15 +40,16 @@ export async function askMarathon(
 type Nodes = Pick<ClusterPlan, 'nodes' | 'runtime'>;
 
 /**
- * The names of nodes that don't answer, and of agents that don't run on others: `node-2/mesos-agent`.
- * @param thorough whether to find all of these agents, even if that takes long
+ * Finds the names of unresponsive nodes, and of stopped agents on other nodes, such as `node-2/mesos-agent`.
+ * @param thorough whether to find all stopped agents, even if that takes long
  */
 export type FindLost = (thorough: boolean) => Promise<LostNodes>;
 
 /**
- * @param mesos called when there is something to read; undefined if its address isn't known
- * @param plan of the cluster, if it is the user's own
- * @param lost what is down there, if that is known
+ * Creates the `Evidence` for a cluster or target. It only makes requests when a diagnosis needs them.
+ * @param mesos creates the client on first use, or returns undefined if the address of Mesos isn't known
+ * @param plan the cluster's plan, unless this is a remote target
+ * @param lost the nodes and agents that are down, if known
  */
 export function evidenceOf(
   mesos: () => Promise<MesosClient | undefined>,
@@ -83,7 +88,9 @@ export function evidenceOf(
   };
 }
 
-/** Whether no node has the host. At the address that all nodes may share, the task's port tells, if it has one. */
+/**
+ * Whether the host no longer belongs to any node. If all nodes share 127.0.0.1, the task's port identifies its node.
+ */
 function hasLeft({ nodes }: Nodes, host: string, [port]: readonly number[]): boolean {
   const mayBeAt = (node: Nodes['nodes'][number]) =>
     node.site.address === host && (host !== '127.0.0.1' || !port || offersPort(node, port));
@@ -98,7 +105,9 @@ function placesIn(plan: Nodes, lost: LostNodes): FindPlace {
   };
 }
 
-/** Asks an app of this machine's clusters as its health or readiness check does. */
+/**
+ * Repeats a health or readiness check of a local app. Returns what is wrong, or undefined if nothing is known to be.
+ */
 async function faultOf(
   { host, port, path, statuses }: HttpCheck,
   plan: Nodes | undefined,
@@ -110,7 +119,7 @@ async function faultOf(
     const passes = statuses?.includes(status) ?? (status >= 200 && status < 400);
     return passes ? undefined : `answers ${status}`;
   } catch (error) {
-    // The forwarder to a container resets connections that nobody there takes.
+    // A port forwarder resets the connection if nothing listens inside the container.
     const isDeaf = ['ECONNREFUSED', 'ECONNRESET'].includes(systemCode(error) ?? '');
     return isDeaf ? `finds nothing that listens on port ${port}` : undefined;
   }
@@ -120,7 +129,7 @@ function completedTasks({ frameworks, completed_frameworks }: MasterState): Task
   return [...frameworks, ...completed_frameworks].flatMap(({ completed_tasks }) => completed_tasks);
 }
 
-/** Why the app or pod with that id isn't running, if it isn't. */
+/** Returns the sentence that explains why this app or pod doesn't run, or undefined if it runs. */
 export async function reasonOf(
   id: string,
   marathon: MarathonClient,
@@ -132,7 +141,7 @@ export async function reasonOf(
   return troubles.find(({ app }) => app === id)?.sentence;
 }
 
-/** Why apps and pods of a cluster don't run as they should. */
+/** Diagnoses all apps and pods of a cluster that don't run as they should. */
 export async function askTroubles(
   marathon: MarathonClient,
   mesos: MesosClient,

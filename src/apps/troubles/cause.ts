@@ -1,3 +1,4 @@
+// Infers from Marathon's responses alone why an app doesn't run. Evidence from Mesos is added afterwards.
 import type { PodStatus, QueuePodItem } from '../../protocols/marathon/pods.ts';
 import type {
   AppHealthCheck,
@@ -11,7 +12,7 @@ import { hideUriCredentials } from '../../support/uri-credentials.ts';
 import { type EndOf, startsOf, taskBefore } from './past-ends.ts';
 import { findUnready, type HttpCheck } from './readiness.ts';
 
-/** Answers of Marathon's public API about apps, which are enough to find out why one isn't running. */
+/** The responses of Marathon's public API that a diagnosis is based on. */
 export interface MarathonAnswers {
   /** `GET /v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure` */
   apps: readonly AppInfo[];
@@ -21,34 +22,40 @@ export interface MarathonAnswers {
   queue: readonly (QueueItem | QueuePodItem)[];
   /** `GET /v2/deployments` */
   deployments: readonly DeploymentInfo[];
-  /** When the apps were asked for, in ms since 1970; by default just now. */
+  /** When the apps were fetched, in milliseconds since 1970. The default is now. */
   at?: number;
 }
 
-/** Why an app isn't running, as far as the answers show. */
+/** Why an app isn't running. The field names and kinds appear in JSON output, so they must not change. */
 export type Cause =
-  /** Its tasks end by themselves. `starts` counts the starts of the instance whose task ended last. */
+  /** The app's tasks exit. `starts` counts the starts of the instance whose task exited last. */
   | { kind: 'ended'; end: string; taskId: string; starts: number; nextTrySeconds: number; lines: readonly string[] }
-  /** `answer` is empty if Mesos runs the check; then the task with the id `checked` may have it in its output. */
+  /**
+   * A health check fails. If Mesos runs the check, `answer` is empty, and `checked` names the task whose stderr may
+   * have the reason.
+   */
   | { kind: 'unhealthy'; check: string; answer: string; host: string; checked?: string }
   /**
-   * No node offers what it needs; `tooLarge` if none ever will, `away` if only a node does that Mesos can't reach.
-   * `absent`: nodes and agents that are down, and might offer it.
+   * No node offers what the app needs. `tooLarge` is set if no node ever will, and `away` if the app is bound to an
+   * unreachable node. `absent` lists the nodes and agents that are down.
    */
   | {
       kind: 'unplaced';
       reasons: readonly DeclinedOfferStep[];
       tooLarge?: string | undefined;
-      /** What no node has free, if Marathon only reports offers to other roles. */
+      /** The resource that no node has free. It is only set if Marathon blames the role, which hides that shortage. */
       full?: string | undefined;
       away?: Away | undefined;
       absent?: readonly string[] | undefined;
-      /** Those of `absent` that run, but are cut off. */
+      /** The nodes in `absent` that run, but are partitioned from the others. */
       partitioned?: readonly string[] | undefined;
     }
-  /** Its deployment has to start or stop others first. */
+  /** The app's deployment has to start or stop other apps first. */
   | { kind: 'held'; deployment: string; by: readonly string[] }
-  /** There is no sign of a problem yet. `on`: the task that is being started; `first`: what it has to answer. */
+  /**
+   * There is no sign of a problem yet. `on` is the task that is starting, and `first` the health check that it hasn't
+   * passed yet.
+   */
   | {
       kind: 'starting';
       awaits: string;
@@ -56,11 +63,11 @@ export type Cause =
       first?: FirstCheck | undefined;
       /** The task whose COMMAND health check hasn't passed yet. */
       checked?: string | undefined;
-      /** The readiness check that it has failed. */
+      /** The readiness check that the task has failed. */
       readiness?: HttpCheck;
     };
 
-/** What an instance in the queue awaits before its first offer is refused. */
+/** The value of `awaits` for a queued instance, until Marathon has declined an offer for it. */
 export const anOffer = 'an offer of a node';
 
 /** The HTTP health check of a task that never passed it. Marathon doesn't report failures in the grace period. */
@@ -68,17 +75,17 @@ interface FirstCheck extends HttpCheck {
   graceSeconds: number;
 }
 
-/** The node that an app is bound to. */
+/** An unreachable node that an app is bound to. */
 export interface Away {
   host: string;
-  /** The task's. */
+  /** The task's ports, which identify the node if nodes share an address. */
   ports: readonly number[];
-  /** Its name, if it is a node of the user's own cluster. */
+  /** The node's name, if it belongs to the user's own cluster. */
   node?: string | undefined;
-  /** Whether it was a node of that cluster. */
+  /** Whether the node was removed from the cluster. */
   hasLeft?: boolean | undefined;
   isPartitioned?: boolean;
-  /** What is there. */
+  /** What binds the app to the node. */
   holds: 'data' | 'task';
 }
 
@@ -104,19 +111,19 @@ function isChecked(app: AppInfo): boolean {
   return (app.healthChecks ?? []).length > 0;
 }
 
-/** Whether tasks of an older definition run, apart from its number of instances. */
+/** Whether any running task has an outdated configuration. A change of only the number of instances doesn't count. */
 export function hasOldTasks(app: AppInfo): boolean {
   return (app.tasks ?? []).some(({ state, version }) => state === 'TASK_RUNNING' && !isCurrent(app, version));
 }
 
-/** Whether something belongs to the app's current definition. */
+/** Whether the version of a task or failure has the app's current configuration. */
 export function isCurrent(app: AppInfo, version: string | undefined): boolean {
   return version === undefined || version >= app.versionInfo.lastConfigChangeAt;
 }
 
 /**
- * Why an app isn't running as it should, without the output of its tasks.
- * @param endOf how earlier tasks ended; what it doesn't know doesn't count against a task that runs
+ * Finds why an app isn't running as it should. Returns undefined if nothing is wrong.
+ * @param endOf tells how earlier tasks ended; a running task isn't blamed for ends that it doesn't know
  */
 export function causeOf(
   app: AppInfo,
@@ -124,11 +131,15 @@ export function causeOf(
   endOf: EndOf = () => undefined,
 ): Cause | undefined {
   const queued = queue.filter((item) => 'app' in item).find((item) => item.app.id === app.id);
-  // An app that ends again and again runs in between. Instances that rest with their data are listed, too.
+  // A crash-looping app looks fine between crashes, so check its running tasks. Marathon also lists stopped instances
+  // that have volumes.
   const isRunning = ({ state }: Task) => state === 'TASK_RUNNING';
-  if (isWell(app)) return ended({ ...app, tasks: (app.tasks ?? []).filter(isRunning) }, queued, endOf, at);
+  if (isWell(app)) return ended({ ...app, tasks: (app.tasks ?? []).filter(isRunning) }, queued, { endOf, at });
   const cause =
-    away(app.tasks ?? [], isServed(app), queued) ?? unplaced(queued) ?? ended(app, queued, endOf, at) ?? unhealthy(app);
+    away(app.tasks ?? [], isServed(app), queued) ??
+    unplaced(queued) ??
+    ended(app, queued, { endOf, at }) ??
+    unhealthy(app);
   // While instances are replaced, the old ones may still serve.
   if (cause || isServed(app)) return cause ?? findUnready(app, deployments);
   const on = app.tasks?.find(({ state }) => state === 'TASK_STAGING' || state === 'TASK_STARTING');
@@ -152,12 +163,17 @@ function firstCheck(app: AppInfo): FirstCheck | undefined {
   const task = tasks.find(({ state }) => state === 'TASK_RUNNING');
   if (!task || !check || !/^(MESOS_)?HTTP$/.test(check.protocol)) return undefined;
   if (container?.portMappings?.some(({ hostPort }) => hostPort === undefined)) return undefined;
-  // In a container, `port` is the container's.
-  const port = check.port === undefined ? task.ports[check.portIndex ?? 0] : container?.portMappings ? 0 : check.port;
+  const port = findCheckedHostPort(app, task, check);
   return port ? { host: task.host, port, path: check.path ?? '/', graceSeconds: check.gracePeriodSeconds } : undefined;
 }
 
-/** Why the last offers were refused, if an instance is waiting for one. */
+function findCheckedHostPort({ container }: AppInfo, task: Task, check: AppHealthCheck): number | undefined {
+  if (check.port === undefined) return task.ports[check.portIndex ?? 0];
+  // With port mappings, the check's `port` is inside the container, where the host machine can't reach it.
+  return container?.portMappings ? undefined : check.port;
+}
+
+/** Returns why Marathon declined the last offers, if an instance is waiting for a suitable one. */
 export function unplaced(queued: Pick<QueueItem, 'processedOffersSummary'> | undefined): Cause | undefined {
   const { rejectSummaryLastOffers: steps = [], unusedOffersCount = 0 } = queued?.processedOffersSummary ?? {};
   const reasons = steps.filter(({ declined }) => declined > 0);
@@ -166,10 +182,10 @@ export function unplaced(queued: Pick<QueueItem, 'processedOffersSummary'> | und
   return reasons.length === 0 || unusedOffersCount === 0 || fits ? undefined : { kind: 'unplaced', reasons };
 }
 
-/** Where an instance is, or was last. */
+/** Where an instance runs, or last ran. */
 export type Place = Pick<Task, 'host' | 'ports' | 'localVolumes'> & { state: string | undefined };
 
-/** The unreachable node that an instance waits for, since its data or its task is there. */
+/** Finds an instance that waits for an unreachable node, because its data or its task is there. */
 export function away(
   places: readonly Place[],
   isServed: boolean,
@@ -195,45 +211,60 @@ export const lostStates: ReadonlySet<string | undefined> = new Set([
   'TASK_UNREACHABLE',
 ]);
 
+/** How earlier tasks ended, and the time at which the app's state was fetched. */
+interface TaskHistory {
+  endOf: EndOf;
+  at: number;
+}
+
 /**
- * The crash that an app hasn't recovered from. A task that ended by itself counts until a later one of its instance is
- * healthy or, without a health check, has run longer.
+ * Finds a crash that the app hasn't recovered from. A crash counts until a later task of the same instance is healthy
+ * or, without a health check, has run longer than the crashed one.
  */
-function ended(app: AppInfo, queued: QueueItem | undefined, endOf: EndOf, at: number): Cause | undefined {
+function ended(app: AppInfo, queued: QueueItem | undefined, history: TaskHistory): Cause | undefined {
   const tasks = app.tasks ?? [];
   const crash = (taskId: string, end: string): Cause => {
     const nextTrySeconds = queued?.delay.timeLeftSeconds ?? 0;
     return { kind: 'ended', end, taskId, starts: startsOf(taskId), nextTrySeconds, lines: [] };
   };
-  const failure = app.lastTaskFailure;
-  if (failure && !lostStates.has(failure.state) && isCurrent(app, failure.version)) {
-    const { taskId, message, state } = failure;
-    const now = tasks.find(({ id }) => instanceOf(id) === instanceOf(taskId));
-    // Of a task between these two, Marathon would have reported the end, unless it was stopped on purpose.
-    const isLast = now && startsOf(now.id) <= startsOf(taskId) + 1;
-    // Ids of older versions of Marathon don't tell which tasks followed each other.
-    if (now ? isLast && !hasRecovered(app, now, taskId, endOf, at) : !isNumbered(taskId) && !isServed(app)) {
-      const answer = /health check failed\. Reason: (.*)/s.exec(message)?.[1];
-      return answer === undefined
-        ? crash(taskId, describeEnd(message, app.mem) || state)
-        : { kind: 'unhealthy', ...checkWith(app, 0, answer), host: failure.host };
-    }
+  const failure = findUnrecoveredFailure(app, history);
+  if (failure) {
+    const { taskId, message, state, host } = failure;
+    const answer = /health check failed\. Reason: (.*)/s.exec(message)?.[1];
+    return answer === undefined
+      ? crash(taskId, describeEnd(message, app.mem) || state)
+      : { kind: 'unhealthy', ...checkWith(app, 0, answer), host };
   }
-  // Marathon doesn't count this as a failure, but starts it again all the same.
+  // Marathon doesn't count exit code 0 as a failure, but restarts the task all the same.
   for (const task of tasks) {
     if (task.state === 'TASK_FINISHED') return crash(task.id, 'exited with 0');
     const before = taskBefore(task.id);
-    if (before && endOf(before)?.state === 'TASK_FINISHED' && !hasRecovered(app, task, before, endOf, at))
+    if (before && history.endOf(before)?.state === 'TASK_FINISHED' && !hasRecovered(app, task, before, history))
       return crash(before, 'exited with 0');
   }
   return undefined;
 }
 
-/** Longer than that, since a program that ends by itself doesn't always take exactly the same time for it. */
+/** Returns the app's last task failure, unless it is outdated or the instance has recovered since. */
+function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['lastTaskFailure'] {
+  const failure = app.lastTaskFailure;
+  if (!failure || lostStates.has(failure.state) || !isCurrent(app, failure.version)) return undefined;
+  const { taskId } = failure;
+  const current = app.tasks?.find(({ id }) => instanceOf(id) === instanceOf(taskId));
+  // The task ids of older Marathon versions don't show which task replaced which, so judge by the whole app.
+  if (!current) return !isNumbered(taskId) && !isServed(app) ? failure : undefined;
+  // A task between the failed and the current one was stopped on purpose, or Marathon would have reported it instead.
+  const isSuccessor = startsOf(current.id) <= startsOf(taskId) + 1;
+  return isSuccessor && !hasRecovered(app, current, taskId, history) ? failure : undefined;
+}
+
+/**
+ * Adds a margin to a crashed task's running time, because a program doesn't always crash after exactly the same time.
+ */
 const longerThan = (ms: number) => 1.1 * ms + 1000;
 
 /** Whether a task does better than the one of its instance that crashed. */
-function hasRecovered(app: AppInfo, task: Task, crashed: string, endOf: EndOf, at: number): boolean {
+function hasRecovered(app: AppInfo, task: Task, crashed: string, { endOf, at }: TaskHistory): boolean {
   if (task.state !== 'TASK_RUNNING') return false;
   const results = task.healthCheckResults;
   if (isChecked(app) && results.length > 0)
@@ -253,7 +284,7 @@ function unhealthy(app: AppInfo): Cause | undefined {
 }
 
 function failingCheck(app: AppInfo, task: Task): { check: string; answer: string } | undefined {
-  // A check that has never failed hasn't been made yet.
+  // A result that isn't alive but has never failed belongs to a check that hasn't run yet.
   const i = task.healthCheckResults.findIndex((result) => !result.alive && result.lastFailure !== undefined);
   if (i < 0) return undefined;
   return checkWith(app, i, task.healthCheckResults[i]?.lastFailureCause ?? 'no answer');
@@ -263,7 +294,7 @@ function checkWith(app: AppInfo, i: number, answer: string): { check: string; an
   const check = app.healthChecks?.[i];
   const port = portOf(app, check);
   const inside = containerPortOf(app, check);
-  // The agent listens on the host port, and resets connections that it can't pass on.
+  // For a mapped port, the agent accepts the connection and resets it if nothing listens in the container.
   const isDeaf = port !== undefined && (inside ? /refused|reset/i : /refused/i).test(answer);
   const where = inside ? `container port ${inside}; $PORT${check?.portIndex ?? 0} is the host's` : port;
   return {
@@ -277,14 +308,14 @@ function asked({ command, protocol, path = '/' }: AppHealthCheck): string {
   return protocol.includes('HTTP') ? `GET ${path}` : protocol;
 }
 
-/** The port that a check asks at, as the app's process knows it. */
+/** Describes the port that a check connects to, as the app's process knows it. */
 function portOf(app: AppInfo, check: AppHealthCheck | undefined): string | undefined {
   if (!check || check.command) return undefined;
   const port = check.port ?? containerPortOf(app, check);
   return port ? `port ${port}` : `$HOST:$PORT${check.portIndex ?? 0}`;
 }
 
-/** The port in the container, if it is another one than on the host. */
+/** Returns the container port of a check that refers to a port mapping by index. */
 function containerPortOf({ container }: AppInfo, check: AppHealthCheck | undefined): number | undefined {
   if (!check || check.command || check.port !== undefined) return undefined;
   return container?.portMappings?.[check.portIndex ?? 0]?.containerPort || undefined;
@@ -308,7 +339,7 @@ function awaited(app: AppInfo, queued: QueueItem | undefined): string {
   return queued ? anOffer : 'its start';
 }
 
-/** `<app>.instance-<uuid>._app.7` → `<app>.instance-<uuid>`. */
+/** Converts a task id such as `<app>.instance-<uuid>._app.7` to its instance's id, `<app>.instance-<uuid>`. */
 function instanceOf(taskId: string): string {
   return taskId.replace(/\._app(\.\d+)?$/, '');
 }
@@ -318,7 +349,7 @@ function isNumbered(taskId: string): boolean {
 }
 
 /**
- * Mesos' `Command exited with status 3` → `exited with 3`.
+ * Shortens Mesos' message about a task's end: `Command exited with status 3` becomes `exited with 3`.
  * @param mem the megabytes that the task has asked for, if they are known
  */
 export function describeEnd(message: string, mem?: number): string {

@@ -1,25 +1,26 @@
+// Diagnoses apps whose tasks are on nodes that devcluster knows to be down. Mesos and Marathon only notice that later.
 import type { PodStatus } from '../../protocols/marathon/pods.ts';
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Cause } from './cause.ts';
 import { describeAway } from './text.ts';
 
-/** A node, as far as its tasks are concerned. */
+/** The node that a task runs on. */
 export interface Place {
   name: string;
   address: string;
-  /** Whether it is known not to answer, which Mesos notices only after a while. */
+  /** Whether the node is known to be unresponsive. */
   down: boolean;
-  /** Whether it was a node of the cluster, and isn't any more. */
+  /** Whether the node was removed from the cluster. */
   hasLeft?: boolean;
 }
 
-/** Finds the place of a task; undefined if that isn't known. */
+/** Finds a task's node, or returns undefined if it isn't known. */
 export type FindPlace = (host: string | undefined, agentId?: string, ports?: readonly number[]) => Place | undefined;
 
 /** States of tasks that have ended. */
 export const ends = /^TASK_(FINISHED|FAILED|KILLED|ERROR|LOST|DROPPED|GONE|GONE_BY_OPERATOR)$/;
 
-/** Whether a task takes room on a node that answers. */
+/** Whether a task has neither ended nor become unreachable, and so uses a node's resources. */
 export function isThere({ state }: { state: string }): boolean {
   return state !== 'TASK_UNREACHABLE' && !ends.test(state);
 }
@@ -31,7 +32,10 @@ interface Located {
   localVolumes?: readonly unknown[];
 }
 
-/** Why an app or pod lacks an instance when that was on a node that is down, whatever Marathon still says about it. */
+/**
+ * Diagnoses an app or pod that lacks an instance because its node is down. The result overrides an earlier diagnosis of
+ * `starting` or `unhealthy`.
+ */
 export function causeByNode(
   item: AppInfo | PodStatus,
   trouble: Cause | undefined,
@@ -44,7 +48,7 @@ export function causeByNode(
       : [(item.tasks ?? []).filter(isThere).map((task) => ({ ...task, agentId: task.slaveId ?? '' })), item.instances];
   const placeOf = ({ host, agentId, ports }: Located) => findPlace(host, agentId, ports);
   const onLost = tasks.filter((task) => placeOf(task)?.down);
-  // Others may have taken its place, or it isn't wanted any more.
+  // Enough instances are on other nodes: the lost ones were replaced, or the app was scaled down.
   if (tasks.length - onLost.length >= wanted) return undefined;
   const unhealthy = trouble?.kind === 'unhealthy' ? trouble : undefined;
   const lost = unhealthy ? onLost.find(({ host }) => host === unhealthy.host) : onLost[0];
@@ -56,7 +60,7 @@ export function causeByNode(
     const away = { host, ports, hasLeft: true, holds: 'data' } as const;
     return { app: item.id, kind: 'unplaced', reasons: [], away, sentence: describeAway(away), hopeless: true };
   }
-  // An instance with data stays with it.
+  // An instance with persistent volumes can't move to another node.
   const state = place.hasLeft ? 'has left the cluster' : 'is unreachable';
   const awaits = keepsData ? `${place.name}, which ${state}` : `its task to be rescheduled: ${place.name} ${state}`;
   return { app: item.id, kind: 'starting', awaits, sentence: `waits for ${awaits}`, hopeless: false };

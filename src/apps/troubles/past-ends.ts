@@ -1,16 +1,16 @@
 /** How a task ended that Marathon no longer lists, since its instance has a newer one. */
 export interface PastEnd {
-  /** By its Mesos name. */
+  /** The final state in Mesos, such as `TASK_FAILED`. */
   state: string;
-  /** Milliseconds. */
+  /** How long the task ran. */
   ranMs: number;
 }
 
-/** Returns undefined for tasks that nobody remembers. */
+/** Looks up how a task ended. It returns undefined for an unknown task. */
 export type EndOf = (taskId: string) => PastEnd | undefined;
 
 /**
- * How earlier tasks ended, according to Mesos: Marathon keeps only the last failure of an app.
+ * Creates the lookup from Mesos' completed tasks, because Marathon keeps only the last failure of an app.
  * @param tasks as a master lists them in `/state` and `/tasks`
  */
 export function pastEnds(
@@ -25,7 +25,7 @@ export function pastEnds(
   };
 }
 
-/** Marathon numbers the tasks of an instance. */
+/** Returns how often the task's instance has been started. Marathon puts that number at the end of the task id. */
 export function startsOf(taskId: string): number {
   return Number(/\.(\d+)$/.exec(taskId)?.[1] ?? 1);
 }

@@ -3,7 +3,7 @@ import type { AppInfo } from '../../protocols/marathon/types.ts';
 import { anOffer, away, type Cause, describeEnd, lostStates, type Place, unplaced } from './cause.ts';
 import type { Demand } from './text.ts';
 
-/** What one instance of a pod requests, in the form of an app's request. */
+/** Sums up the resources and ports that one instance of a pod needs, in the form that an app has. */
 export function demandOfPod({ id, spec }: PodStatus): Demand & Pick<AppInfo, 'id'> {
   const sum = (name: 'cpus' | 'mem' | 'disk' | 'gpus') =>
     spec.containers.reduce((total, { resources }) => total + resources[name], 0);
@@ -38,7 +38,10 @@ function placeOf({ agentHostname: host = '', containers, localVolumes }: PodInst
   return { host, ports, state: (lost ?? containers[0])?.status, localVolumes };
 }
 
-/** Marathon lets a container exit with 0 while others go on. Source: core/instance/Instance.scala of Marathon. */
+/**
+ * Lists the containers that should be running. Marathon lets a container exit with 0 while others go on. Source:
+ * core/instance/Instance.scala of Marathon.
+ */
 function unfinished({ containers }: PodInstanceStatus): PodInstanceStatus['containers'] {
   const others = containers.filter(({ status }) => status !== 'TASK_FINISHED');
   return others.some(({ termination }) => !termination) ? others : containers;

@@ -1,3 +1,4 @@
+// Compares the resources and ports that an app needs with those that the nodes have.
 import type { AppInfo } from '../../protocols/marathon/types.ts';
 import type { Amounts } from '../../protocols/mesos/types.ts';
 
@@ -6,11 +7,11 @@ export type PortDemand = Partial<Pick<AppInfo, 'container' | 'portDefinitions' |
 
 /** A node's resources: all of them, and the unused ones. */
 export interface Room {
-  /** As Marathon names it for the tasks there. */
+  /** The host name that Marathon reports for the node's tasks. */
   host?: string | undefined;
   total: Amounts;
   free: Amounts;
-  /** The ports that its tasks may have, such as `31000-32000`. */
+  /** The port ranges that the node offers to tasks, such as `31000-32000`. */
   ports?: string | undefined;
 }
 
@@ -48,8 +49,9 @@ function isListedTwice({ resources, unreserved_resources, reserved_resources }: 
 const halve = ({ cpus = 0, mem = 0, disk = 0 }: Amounts): Amounts => ({ cpus: cpus / 2, mem: mem / 2, disk: disk / 2 });
 
 /**
- * Why no node can run what is wanted, as the end of a sentence: `needs 9 cpus, no node has more than 4`.
- * @returns undefined if one can, or if no nodes are known
+ * Explains why no node has these resources, as the end of a sentence: `needs 9 cpus, no node has more than 4`.
+ * @param free a suffix for the sentence, such as ` free`
+ * @returns undefined if a node has them, or if no nodes are known
  */
 export function lackOfRoom(wanted: Amounts, nodes: readonly Amounts[], free = ''): string | undefined {
   const fits = (node: Amounts, name: keyof Amounts) => (wanted[name] ?? 0) <= (node[name] ?? 0);
@@ -65,14 +67,16 @@ export function lackOfRoom(wanted: Amounts, nodes: readonly Amounts[], free = ''
   return `needs ${amount(scarce)}, no node has more than ${Math.round(most * 100) / 100}${free}`;
 }
 
-/** The fixed ports that one of its instances needs on a node. */
+/** Lists the fixed host ports that each instance of an app needs. */
 export function fixedPorts({ container, portDefinitions = [], requirePorts }: PortDemand): number[] {
   const mapped = (container?.portMappings ?? []).map(({ hostPort = 0 }) => hostPort);
   const own = requirePorts ? portDefinitions.map(({ port }) => port) : [];
   return [...mapped, ...own].filter((port) => port !== 0);
 }
 
-/** Why no node can ever give the fixed ports; undefined if one can, or if their ranges aren't known. */
+/**
+ * Explains why no node offers the fixed ports. Returns undefined if they are offered, or if the ranges aren't known.
+ */
 export function lackOfPorts(ports: readonly number[], nodes: readonly Room[]): string | undefined {
   const offered = [...new Set(nodes.flatMap((node) => node.ports ?? []))];
   const isOffered = (port: number) =>

@@ -9,7 +9,7 @@ export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
   Partial<Pick<AppInfo, 'constraints'>> &
   PortDemand;
 
-/** Why an app isn't running, with the evidence; shown after the app's id and a colon. */
+/** Formats a cause as the text that follows the app's id and a colon. */
 export function describeCause(app: Demand, cause: Cause): string {
   switch (cause.kind) {
     case 'ended':
@@ -27,7 +27,7 @@ export function describeCause(app: Demand, cause: Cause): string {
   }
 }
 
-/** How many nodes lack it, unless that is true for all. */
+/** Formats how many nodes were declined for this reason, unless it is the only reason and applies to all nodes. */
 function shareOf({ declined, processed }: DeclinedOfferStep, all: readonly DeclinedOfferStep[]): string {
   return all.length === 1 && declined === processed ? '' : ` (${declined} of ${processed} nodes)`;
 }
@@ -40,7 +40,10 @@ function describeLack(app: Demand, cause: Extract<Cause, { kind: 'unplaced' }>):
   return [tooLarge ?? `waits: ${full ?? lacks.join('; ')}`, ...down].join('; ');
 }
 
-/** @param names of nodes and agents that don't answer; '' for none */
+/**
+ * Describes the nodes and agents that are down or partitioned. The result is empty if there are none.
+ * @param names of nodes and agents that don't answer; '' for none
+ */
 export function describeAbsent(names: readonly string[], partitioned: readonly string[] = []): string {
   const down = names.filter((name) => !partitioned.includes(name));
   const cutOff = names.filter((name) => partitioned.includes(name)).map((name) => `${name} ${partitionOf(name)}`);

@@ -1,5 +1,7 @@
+// Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
+// Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
 import type { AppInfo } from '../../protocols/marathon/types.ts';
-import { anOffer, type Cause, causeOf, type MarathonAnswers } from './cause.ts';
+import { type Away, anOffer, type Cause, causeOf, type MarathonAnswers } from './cause.ts';
 import { causeByNode, type FindPlace } from './lost-nodes.ts';
 import { crashesUpTo, type EndOf, startsOf } from './past-ends.ts';
 import { causeOfPod, demandOfPod } from './pod-cause.ts';
@@ -7,39 +9,43 @@ import type { HttpCheck } from './readiness.ts';
 import { fixedPorts, lackOfPorts, lackOfRoom, type Room } from './room.ts';
 import { type Demand, describeCause } from './text.ts';
 
-/** What Mesos knows in addition to Marathon, if available. */
+/** The sources of information besides Marathon. The optional ones aren't available everywhere. */
 export interface Evidence {
   /** The last lines that a task wrote. */
   lines(taskId: string): Promise<readonly string[]>;
   nodes(): Promise<readonly Room[]>;
-  /** How tasks ended that Marathon no longer lists. Without it, no crash counts once the next task runs. */
+  /** Tells how earlier tasks ended. Without this, a crash no longer counts once the next task runs. */
   ends?(): Promise<EndOf>;
-  /** Finds out which nodes answer. @returns where tasks are */
+  /**
+   * Probes which nodes respond, and returns a function that finds a task's node.
+   * @returns where tasks are
+   */
   places?(): Promise<FindPlace | undefined>;
-  /** The nodes and agents that are down, and whether no other has an agent. */
+  /** Lists the nodes and agents that are down. `isAll` means that no agent is left. */
   absent?(): Promise<{ names: readonly string[]; partitioned?: readonly string[] | undefined; isAll: boolean }>;
   /** The name of the node with a task's host and ports. */
   nodeAt?(host: string, ports: readonly number[]): string | undefined;
   /** Whether a host isn't one of the cluster's any more. */
   hasLeft?(host: string, ports: readonly number[]): boolean;
-  /** What is wrong with the answer to a health check; undefined if nothing is, or it isn't known. */
+  /** Repeats an HTTP check, and describes what is wrong. Returns undefined if nothing is known to be wrong. */
   faultOf?(check: HttpCheck): Promise<string | undefined>;
-  /** Why a health check that Mesos runs has failed last, if the task's agent says so. */
+  /** Returns the last failure of a health check that Mesos runs, if the task's agent has recorded it. */
   checkFailure?(taskId: string): Promise<string | undefined>;
 }
 
+/** Why one app or pod doesn't run. JSON output has this object as `trouble` or in `troubles`, with all its fields. */
 export type Trouble = Cause & {
   app: string;
-  /** Why it isn't running, with the evidence; shown after the app's id and a colon. */
+  /** The explanation for people, which is shown after the app's id and a colon. */
   sentence: string;
-  /** Whether starting it again is unlikely to help. */
+  /** Whether further retries are unlikely to help. */
   hopeless: boolean;
 };
 
 /** After this many crashes, an app isn't just waiting for something that it needs, such as its database. */
 const hopelessCrashes = 5;
 
-/** Why apps and pods don't run as they should, one entry for each that doesn't. */
+/** Returns one diagnosis for each app or pod that doesn't run as it should. */
 export async function findTroubles(answers: MarathonAnswers, evidence: Evidence): Promise<Trouble[]> {
   const queued = new Map(answers.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
   const isFirst = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
@@ -70,29 +76,40 @@ async function withEvidence(cause: Cause, wanted: Demand, evidence: Evidence): P
       const { checked, ...rest } = cause;
       return { ...rest, answer: (checked && (await evidence.checkFailure?.(checked))) || cause.answer };
     }
-    case 'unplaced': {
-      const nodes = await evidence.nodes().catch(() => []);
-      const { away } = cause;
-      if (!away) {
-        const totals = nodes.map(({ total }) => total);
-        const tooLarge = lackOfRoom(wanted, totals) ?? lackOfPorts(fixedPorts(wanted), nodes);
-        const absent = await evidence.absent?.();
-        const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
-        const unused = nodes.map(({ free }) => free);
-        const full = blamesRole ? lackOfRoom(wanted, unused, ' free') : undefined;
-        return { ...cause, tooLarge, ...(full && { full }), ...(absent && absentIn(absent)) };
-      }
-      const node = evidence.nodeAt?.(away.host, away.ports);
-      // Its agent is back, and will soon make an offer or say what became of the task.
-      if (nodes.some((each) => each.host === away.host && !lackOfPorts(away.ports, [each])))
-        return { kind: 'starting', awaits: node ?? away.host };
-      const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
-      const hasLeft = evidence.hasLeft?.(away.host, away.ports);
-      return { ...cause, away: { ...away, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
-    }
+    case 'unplaced':
+      return cause.away
+        ? explainUnreachableNode(cause, cause.away, evidence)
+        : explainShortage(cause, wanted, evidence);
     default:
       return cause;
   }
+}
+
+type Unplaced = Extract<Cause, { kind: 'unplaced' }>;
+
+/** Adds whether any node could ever run the app, and which nodes are down. */
+async function explainShortage(cause: Unplaced, demand: Demand, evidence: Evidence): Promise<Cause> {
+  const nodes = await evidence.nodes().catch(() => []);
+  const totals = nodes.map(({ total }) => total);
+  const tooLarge = lackOfRoom(demand, totals) ?? lackOfPorts(fixedPorts(demand), nodes);
+  const absent = await evidence.absent?.();
+  const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
+  const unused = nodes.map(({ free }) => free);
+  const full = blamesRole ? lackOfRoom(demand, unused, ' free') : undefined;
+  return { ...cause, tooLarge, ...(full && { full }), ...(absent && absentIn(absent)) };
+}
+
+/** Adds the name and state of the node that the app is bound to. */
+async function explainUnreachableNode(cause: Unplaced, bound: Away, evidence: Evidence): Promise<Cause> {
+  const { host, ports } = bound;
+  const nodes = await evidence.nodes().catch(() => []);
+  const node = evidence.nodeAt?.(host, ports);
+  // The node's agent is back, and will soon make an offer or report what became of the task.
+  if (nodes.some((each) => each.host === host && !lackOfPorts(ports, [each])))
+    return { kind: 'starting', awaits: node ?? host };
+  const isPartitioned = node !== undefined && (await evidence.absent?.())?.partitioned?.includes(node);
+  const hasLeft = evidence.hasLeft?.(host, ports);
+  return { ...cause, away: { ...bound, node, hasLeft, ...(isPartitioned && { isPartitioned }) } };
 }
 
 async function explainStart(cause: Extract<Cause, { kind: 'starting' }>, evidence: Evidence): Promise<Cause> {
@@ -120,10 +137,10 @@ function toTrouble(app: Demand & { id: string }, cause: Cause, endOf: EndOf | un
 }
 
 function isHopeless(cause: Cause, endOf: EndOf | undefined): boolean {
-  // A node that is down may have more room than the others. One that has left only comes back by another `up`.
+  // A node that is down may be larger than the others. A node that was removed only comes back with another `up`.
   if (cause.kind === 'unplaced') return (cause.tooLarge !== undefined && !cause.absent) || cause.away?.hasLeft === true;
   if (cause.kind !== 'ended') return false;
-  // Messages of shells and Mesos' own launcher about a program that doesn't exist or can't be executed.
+  // A task's status has no error code, so match the messages of shells, Docker and the agents.
   const noProgram =
     /^exited with 12[67]$/.test(cause.end) || cause.lines.some((line) => /^Failed to execute/.test(line));
   const noImage = /\bimage\b|\bpull\b/.test(cause.end) && /not found|unknown|does not exist|needs the/.test(cause.end);

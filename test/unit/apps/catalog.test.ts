@@ -94,7 +94,7 @@ describe('an entry of your own', () => {
   });
   const page = '---\nsummary: mine\nurl: http://{{host}}:80\noptions: { mem: 64, word: hi, port: 80 }\n---\n\nText.\n';
 
-  it('is a folder with definitions and a page, whose options keep their kind and what was set', async () => {
+  it('is a folder with definitions and a README, whose options keep their types and earlier settings', async () => {
     await write({ 'mine/marathon.json': definition, 'mine/README.md': page });
     expect(await readEntry(join(folder, 'mine'))).toMatchObject({ name: 'mine', summary: 'mine', page: 'Text.' });
     const first = await deployed('./mine', place(), { name: 'other', settings: ['mem=99'] });
@@ -116,7 +116,7 @@ describe('an entry of your own', () => {
     expect(await deployed('./spelt', place(), { settings })).toMatchObject({ cmd: 'run 1.20 007 8080', mem: 32 });
   });
 
-  it('may have a page with lines but without front matter', async () => {
+  it('may have a README with horizontal rules but no front matter', async () => {
     await write({ 'plain/marathon.json': definition, 'plain/README.md': '# Plain\n\n---\n\nText: it.\n\n---\n' });
     expect(await readEntry(join(folder, 'plain'))).toMatchObject({
       options: {},
@@ -136,7 +136,7 @@ describe('an entry of your own', () => {
     await expect(prepare(`${url}#gone`, place())).rejects.toMatchObject({ code: 'GIT_FAILED' });
   });
 
-  it('needs no page, and may be in a folder of any name', async () => {
+  it('needs no README, and may be in a folder of any name', async () => {
     await write({ 'Meine Küche/marathon.yml': 'id: /whatever\ncmd: cd {{folder}} && sleep 1\n' });
     const cmd = `cd '${join(folder, 'Meine Küche')}' && sleep 1`;
     expect(await deployed('./Meine Küche', place())).toMatchObject({ id: '/catalog/meine-kuche', cmd });
@@ -170,8 +170,8 @@ describe('an entry of your own', () => {
   });
 });
 
-describe('what is asked for', () => {
-  it('is found by a name nearby', async () => {
+describe('a requested entry', () => {
+  it('gets a suggestion if its name is misspelt', async () => {
     await expect(prepare('postgers', place())).rejects.toMatchObject({
       kind: 'notFound',
       hint: 'Did you mean postgres?',
@@ -199,14 +199,14 @@ describe('what is asked for', () => {
     await expect(prepare('redis', place(), { name })).rejects.toMatchObject({ code: 'BAD_ENTRY_NAME' });
   });
 
-  it("isn't put over what has the name already", async () => {
+  it('does not replace another app that already has its name', async () => {
     const app = { id: '/catalog/redis', labels: {}, networks: [] } as unknown as AppInfo;
     await expect(prepare('redis', place({ apps: [app] }))).rejects.toMatchObject({ code: 'NAME_TAKEN' });
   });
 });
 
-describe('as processes', () => {
-  it('programs are those of a named release, else of the newest version', async () => {
+describe('an entry with the process runtime', () => {
+  it('takes programs from a release that a variable names, or else from the newest version', async () => {
     for (const path of ['lib/9/bin/db', 'lib/15/bin/db', 'kafka/bin/start.sh', 'usr/start']) await program(path);
     const env = { KAFKA_HOME: join(folder, 'kafka'), PATH: join(folder, 'usr') };
     expect(findPrograms({ programs: ['db', 'start', 'none'], folders: [join(folder, 'lib/*/bin')] }, env)).toEqual({
@@ -222,7 +222,7 @@ describe('as processes', () => {
     expect(find('opt/*-x/bin')).toBe(join(folder, 'opt/db-16-x/bin/db'));
   });
 
-  it('what is missing is named with the package that brings it', async () => {
+  it('names a missing program and the package that provides it', async () => {
     await expect(prepare('redis', place({ containers: false }))).rejects.toMatchObject({
       code: 'PROGRAM_MISSING',
       message: expect.stringContaining('redis-server'),
@@ -234,7 +234,7 @@ describe('as processes', () => {
     });
   });
 
-  it('a port that another program has is left to it', async () => {
+  it('avoids a port that another program uses', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
     const { port } = server.address() as { port: number };
@@ -258,7 +258,7 @@ it('an installed entry keeps data if any of its apps has a persistent volume', (
   expect(installedAs(apps, '/catalog/sho')).toMatchObject({ isGroup: false, keepsData: false });
 });
 
-describe('where it is reached', () => {
+describe('the URL of an entry', () => {
   const at = async (containers: boolean, ports: number[], name = 'redis') => {
     await program('bin/redis-server');
     await program('bin/prometheus');
@@ -268,13 +268,13 @@ describe('where it is reached', () => {
     return installedAs([{ ...app, tasks } as unknown as AppInfo], app.id, reaching)?.urls;
   };
 
-  it('is the same name and port for tasks everywhere, and from outside the port that leads there', async () => {
+  it('has the same name and port for all tasks, and the published port for the host machine', async () => {
     const inCluster = 'redis://default:devcluster@redis.catalog.marathon.mesos:6379';
     expect(await at(false, [])).toEqual({ inCluster, here: 'redis://default:devcluster@at-node:6379' });
     expect(await at(true, [31005])).toEqual({ inCluster, here: 'redis://default:devcluster@at-node:31005' });
   });
 
-  it('has its password as URLs have it', async () => {
+  it('has its password percent-encoded', async () => {
     const { definitions } = await prepare('redis', place(), { settings: ['password=p@ss/1'] });
     expect(definitions.apps[0]).toMatchObject({
       args: expect.arrayContaining(['p@ss/1']),
@@ -282,14 +282,14 @@ describe('where it is reached', () => {
     });
   });
 
-  it('is a port of its own where clients outside need one', async () => {
+  it('uses the port named outside for the host machine', async () => {
     expect(await at(true, [31005, 31006], 'kafka')).toEqual({
       inCluster: 'kafka.catalog.marathon.mesos:9092',
       here: 'at-node:31005',
     });
   });
 
-  it('is the port that Mesos gave, where processes listen on that', async () => {
+  it('uses the port that Mesos assigned if the process listens on it', async () => {
     expect(await at(false, [31005], 'prometheus')).toEqual({
       inCluster: 'http://prometheus.catalog.marathon.mesos:31005',
       here: 'http://at-node:31005',

@@ -38,7 +38,7 @@ describe('app definitions in files', () => {
     expect(read[1]?.apps[1]).toEqual({ id: '/c', cmd: '{{x}}' });
   });
 
-  it("leaves out other programs' files in a folder, but not definitions with mistakes", async () => {
+  it("skips other programs' files in a folder, but not invalid definitions", async () => {
     const others = {
       '.prettierrc.json': '{"semi": false}',
       'devcluster.yml': 'name: shop\napps: [web.json]\n',
@@ -58,14 +58,14 @@ describe('app definitions in files', () => {
   it.each([
     ['of /v2/apps/ID', { app: { id: '/a', cmd: 'x y', versionInfo: {}, version: '1', tasksRunning: 1, uris: [] } }],
     ['of /v2/apps', { apps: [{ id: '/a', cmd: 'x y', versionInfo: {}, deployments: [] }] }],
-  ])('takes the answer %s of Marathon as it is', async (_path, answer) => {
+  ])("accepts Marathon's saved response %s", async (_path, answer) => {
     await writeFile(join(folder, 'app.json'), JSON.stringify(answer));
     const [read] = await readDefinitions([join(folder, 'app.json')]);
     expect(read).toMatchObject({ apps: [{ id: '/a', cmd: 'x y' }], groups: [] });
     expect(Object.keys(read?.apps[0] ?? {})).toEqual(['id', 'cmd']);
   });
 
-  it('takes the answer about a group', async () => {
+  it('accepts a saved response about a group', async () => {
     const answer = {
       id: '/g',
       version: '1',
@@ -106,14 +106,14 @@ describe('app definitions in files', () => {
   it.each([
     ['docker-compose.yml', 'services: {web: {build: .}}'],
     ['Dockerfile', 'FROM node:20\nWORKDIR /app\n'],
-  ])('shows an app with {{image}} to who gives %s', async (name, content) => {
+  ])('suggests an app with {{image}} when given %s', async (name, content) => {
     await writeFile(join(folder, name), content);
     await expect(readDefinitions([join(folder, name)])).rejects.toMatchObject({
       hint: expect.stringContaining('{"image": "{{image}}"}'),
     });
   });
 
-  it('leaves out what editors and systems put beside a file', async () => {
+  it('skips the lock and attribute files of editors and systems', async () => {
     await writeFile(join(folder, 'x.yml'), 'id: /a\ncmd: "true"\n');
     await symlink('me@laptop.123:1', join(folder, '.#x.yml'));
     await writeFile(join(folder, '._x.yml'), Buffer.from([0, 5, 22, 7]));
@@ -125,7 +125,7 @@ describe('app definitions in files', () => {
     await expect(readDefinitions([folder])).rejects.toThrow(/line 1, column 1: remove the code fence/);
   });
 
-  it('shows the lines around a mistake in YAML', async () => {
+  it('shows the lines around a syntax error in YAML', async () => {
     await writeFile(join(folder, 'x.yml'), 'id: /a\ncmd: "never closed\n');
     const [line] = await readDefinitions([join(folder, 'x.yml')]).then(
       () => [],
@@ -200,7 +200,7 @@ pods:
     ]);
   });
 
-  it('knows the language of a file by its ending in any case, else by its beginning', async () => {
+  it("detects a file's language by its extension in any case, or else by its first character", async () => {
     await writeFile(join(folder, 'A.JSON'), '{"id":"a"}');
     await writeFile(join(folder, 'b.YML'), 'id: b\n');
     await writeFile(join(folder, 'c.txt'), 'id: c\n');
@@ -224,7 +224,7 @@ pods:
     expect(() => toDefinitions('x.json', document)).toThrowError(/^x\.json defines \/(g\/)?a twice$/);
   });
 
-  it('tells when a file replaces what another one defines', () => {
+  it('warns when a file redefines an app of another file', () => {
     const files = [
       toDefinitions('a.yml', { id: '/shop', apps: [{ id: 'web' }] }),
       toDefinitions('b.yml', { id: 'shop/web' }),
@@ -252,7 +252,7 @@ pods:
     expect(toDefinitions('x.json', { id: '/g', apps: null, pods: [] })).toMatchObject({ groups: [{ id: '/g' }] });
   });
 
-  it("takes a project's marathon.json only, and not all that lies around it", async () => {
+  it('reads only marathon.json from a folder that has one', async () => {
     await writeFile(join(folder, 'marathon.json'), '{"id":"/project"}');
     await writeFile(join(folder, 'package.json'), '{"name":"project"}');
     expect((await readDefinitions([folder])).flatMap(({ apps }) => apps)).toEqual([{ id: '/project' }]);
@@ -303,12 +303,12 @@ describe('groups and images', () => {
     expect(() => refuseImages([pod({ exec: { command: { shell: 'true' } } })])).not.toThrow();
   });
 
-  it('takes what holds nothing but pods for a group', () => {
+  it('treats a definition with only pods as a group', () => {
     expect(toDefinitions('f', { id: 'shop', pods: [] })).toMatchObject({ apps: [], groups: [{ id: '/shop' }] });
   });
 });
 
-it('tells what Marathon would ignore, and what was meant', () => {
+it('warns of fields that Marathon would ignore, and suggests the right name', () => {
   const pair = { id: 'pair', containers: [{ name: 'a', resources: {}, enviroment: {} }] };
   expect(unknownFields(toDefinitions('pair.json', pair))).toEqual([
     "pair.json: Marathon ignores 'containers(0)/enviroment' of /pair, did you mean environment?",

@@ -112,30 +112,30 @@ describe('a deployment that Marathon calls a success', () => {
       },
     });
 
-  it('is one when its app stays up', async () => {
+  it('succeeds when its app stays up', async () => {
     expect(await deploy(quickMarathon(app(1, 1)))).toMatchObject({ state: 'success' });
     expect(await deploy(quickMarathon(app(0, 1), app(1, 2)))).toMatchObject({ state: 'success' });
   });
 
-  it('is one however often its app crashed before', async () => {
+  it('succeeds however often its app crashed before the deployment', async () => {
     expect(await deploy(marathonAfter([], app(0, 9), app(1, 10)))).toMatchObject({ state: 'success' });
   });
 
-  it('is none when the app ends again and again, even if nothing had to change', async () => {
+  it('fails when the app keeps crashing, even if nothing had to change', async () => {
     await expect(deploy(marathonAfter([1, 2, 3, 4, 5], app(0, 5)))).rejects.toMatchObject({
       code: 'DEPLOYMENT_FAILED',
       message: 'The deployment of /a fails:\n/a: exited with 3 after 5 starts, last line: `no database`',
     });
   });
 
-  it('is one in spite of that when its app may end; the outcome names the task', async () => {
+  it('succeeds despite crashes with mayEnd, and names the failed task in the outcome', async () => {
     expect(await deploy(quickMarathon(app(0, 5)), 60_000, { mayEnd: true })).toMatchObject({
       state: 'success',
       failedTask: { appId: '/a', taskId: failure.taskId, what: '/a on h: TASK_FAILED, Command exited with status 3' },
     });
   });
 
-  it('is none when the time is up while its app runs again for a moment; the error says how it ended before', async () => {
+  it('times out while a crashing app runs for a moment, and reports its last crash', async () => {
     await expect(deploy(quickMarathon(app(1, 2)), 5, { stayUpMs: 60_000 })).rejects.toMatchObject({
       code: 'DEPLOYMENT_TIMEOUT',
       message: expect.stringContaining('Command exited with status 3'),
@@ -143,12 +143,12 @@ describe('a deployment that Marathon calls a success', () => {
     });
   });
 
-  it('is none when the time is up before the app runs', async () => {
+  it('times out if the app does not run in time', async () => {
     await expect(deploy(quickMarathon(app(0, 1)), 5)).rejects.toMatchObject({ code: 'DEPLOYMENT_TIMEOUT' });
   });
 });
 
-describe('a deployment whose end nobody heard of, since the leader changed', () => {
+describe('a deployment whose final event was lost in a change of the leader', () => {
   /** A Marathon whose stream ends at once; at the next request the deployment isn't listed any more. */
   function changedLeader(action: string, apps: object[]): MarathonClient {
     const deployment = { id: 'd1', affectedApps: ['/a'], steps: [{ actions: [{ action, app: '/a' }] }] };
@@ -180,7 +180,7 @@ describe('a deployment whose end nobody heard of, since the leader changed', () 
   });
 });
 
-it('says what holds an app back, unless that is the order of its own deployment', async () => {
+it('reports why an app waits, unless it only waits for its turn in this deployment', async () => {
   const waiting = { id: '/web', instances: 1, tasksRunning: 0, tasks: [], version: result.version };
   const heldBy = async (id: string) => {
     const currentActions = [{ action: 'StartApplication', app: '/db' }];

@@ -81,7 +81,7 @@ describe('what a deployment changes', () => {
     expect(compareApp(undefined, same).change).toBe('create');
   });
 
-  it('is told by field, also what is left out', () => {
+  it('is listed by field, including removed fields', () => {
     const { cpus: _, labels: __, ...rest } = same;
     const { change, differences } = compareApp(running, {
       ...rest,
@@ -101,12 +101,12 @@ describe('what a deployment changes', () => {
     ]);
   });
 
-  it('is not the time of deployment alone', () => {
+  it('is nothing when only the deployment time differs', () => {
     const labelled = { ...running, labels: { team: 'shop', 'devcluster.time': 'then' } } as AppInfo;
     expect(compareApp(labelled, { ...same, labels: { team: 'shop', 'devcluster.time': 'now' } }).change).toBe('none');
   });
 
-  it('knows older ways to say the same', () => {
+  it('ignores differences between legacy and current syntax', () => {
     const docker = {
       ...running,
       cmd: undefined,

@@ -20,7 +20,7 @@ function follow(showsUnfinished = true) {
   });
   const print = taskLinePrinter({ output: createOutput(() => {}, { json: false, color: false }) }, stdout);
   const open = (stream: TaskLines['stream']) =>
-    createReader(mesos, { taskId: 'web' } as Sandbox, stream, { showsUnfinished }, print);
+    createReader({ mesos, sandbox: { taskId: 'web' } as Sandbox, stream }, { showsUnfinished }, print);
   const readers = { stdout: open('stdout'), stderr: open('stderr') };
   return async function poll(stream: TaskLines['stream'], content: string): Promise<string> {
     files[stream] = content;

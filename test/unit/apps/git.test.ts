@@ -79,7 +79,7 @@ describe.skipIf(skippedWithout('git', 'the source of a folder'))('the source of 
     expect(await gitFacts(join(folder, 'web'))).toMatchObject({ version: commit, dirty: false });
   });
 
-  it('is missed in words', async () => {
+  it('gives a clear error when it is missing', async () => {
     await expect(gitFacts(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NOT_A_REPOSITORY' });
     git('init', '-q');
     await expect(gitFacts(folder)).rejects.toMatchObject({ kind: 'usage', code: 'NO_COMMIT' });

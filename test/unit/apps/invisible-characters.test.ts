@@ -23,7 +23,7 @@ it.each([
     'app:3:26: command has an invisible character (U+200D)',
   ],
   ['id: /p\ncontainers:\n- exec: { command: { shell: "a\\u00adb" } }', 'app:3:22: command has a soft hyphen (U+00AD)'],
-])('a warning has the place of the character in %j', async (text, warning) => {
+])('a warning has the position of the character in %j', async (text, warning) => {
   expect(await warningsOf(text)).toEqual([`${warning}, which counts as part of a word`]);
 });
 

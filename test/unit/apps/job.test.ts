@@ -91,7 +91,7 @@ async function run({ mesos }: { mesos: MesosClient }, options: Partial<JobOption
 }
 
 describe('a job', () => {
-  it('takes the first offer with room, and gives its output and exit code', async () => {
+  it('accepts the first offer with enough resources, and returns its output and exit code', async () => {
     const cluster = master(
       [offer('small', 0.5), offer('large', 2)],
       [{ state: 'TASK_FAILED', message: 'Command exited with status 3' }],
@@ -150,14 +150,14 @@ describe('a job', () => {
     expect((await run(master([offer('a', 2)], [{ state: 'TASK_FAILED', message }]))).exitCode).toBe(code);
   });
 
-  it("has the exit code that its agent tells, also after another master's word that it has ended", async () => {
+  it("waits for its agent's exit code after a new master reports its end", async () => {
     const hearsay = { message: 'Reconciliation: Latest task state', reason: 'REASON_RECONCILIATION' } as const;
     const told = { state: 'TASK_FAILED', message: 'Command exited with status 3' } as const;
     const cluster = master([offer('a', 2)], [[{ state: 'TASK_FAILED', ...hearsay }, told]]);
     expect((await run(cluster)).exitCode).toBe(3);
   });
 
-  it('that Mesos could not run is an error with its words', async () => {
+  it('that Mesos could not run fails with the message from Mesos', async () => {
     const message =
       "Failed to launch container: Failed to run 'docker pull x': exited with status 1; stderr='not found'";
     const failing = run(master([offer('a', 2)], [{ state: 'TASK_FAILED', message }]));
@@ -174,14 +174,14 @@ describe('a job', () => {
     expect(notes).toEqual(["waits for its node, which can't be reached"]);
   });
 
-  it('that no node has room for is told at once, or when the time is up', async () => {
+  it('that fits on no node fails at once if it never can, and otherwise at the timeout', async () => {
     const tooLarge = run(master([], []), {}, { cpus: 8 });
     await expect(tooLarge).rejects.toThrow('it needs 8 cpus, no node has more than 4');
     const waiting = run(master([], []), { placeWithinMs: 1 });
     await expect(waiting).rejects.toMatchObject({ code: 'JOB_NOT_PLACED' });
   });
 
-  it('is ended when it is interrupted', async () => {
+  it('is killed when it is interrupted', async () => {
     const controller = new AbortController();
     const reason = new Error('Ctrl-C');
     const cluster = master([offer('a', 2)], [{ state: 'TASK_RUNNING' }]);

@@ -30,7 +30,7 @@ const health = (n: number, healthy: boolean | null) =>
   }) as unknown as MarathonEvent;
 
 describe('the progress of instances', () => {
-  it('is told once for each turn, and counted', () => {
+  it('reports each transition once, and counts the instances', () => {
     const progress = createInstanceProgress((app) => app === '/shop/web');
     expect(progress.observe(status(1, 'TASK_STAGING'))?.text).toBe('/shop/web 00000001 on h: starting');
     expect(progress.observe(status(1, 'TASK_STARTING'))).toBeUndefined();
@@ -59,24 +59,21 @@ describe('the progress of instances', () => {
     expect(progress.observe(at(2, 30_001))?.text).toBe('/shop/web 00000002 on h: running');
   });
 
-  it('calls none unhealthy that was there before: it may be being stopped on purpose', () => {
+  it('does not report an older instance as unhealthy, because it may be stopping', () => {
     const progress = createInstanceProgress(() => true);
     expect(progress.observe(health(1, false))).toBeUndefined();
     progress.observe(status(2, 'TASK_RUNNING'));
     expect(progress.observe(health(2, false))?.state).toBe('unhealthy');
   });
 
-  it('says how long what started last is up, and how tasks ended that it saw from their beginning on', () => {
+  it('tracks the uptime of the newest instance, and how observed tasks ended', () => {
     const passed = [0, 0, 300, 0, 50, 20];
     let tell: (event: MarathonEvent) => void = () => {};
     const watch = { attached: Promise.resolve(), follow: (listener: typeof tell) => void (tell = listener) };
     const course = followDeployment(
       watch,
       { deploymentId: 'd', version: '' },
-      () => true,
-      () => {},
-      undefined,
-      () => passed.shift() ?? 0,
+      { isOurs: () => true, onInstance: () => {}, elapsedMs: () => passed.shift() ?? 0 },
     );
     tell(status(1, 'TASK_RUNNING'));
     tell(status(1, 'TASK_FAILED'));
@@ -100,20 +97,20 @@ describe('the progress of instances', () => {
 });
 
 describe('an event', () => {
-  it('is a line that begins with its subject', () => {
+  it('is formatted as a line that begins with its subject', () => {
     expect(describeEvent(status(1, 'TASK_RUNNING'))).toBe('/shop/web 00000001 on h: TASK_RUNNING');
     expect(describeEvent(health(1, null))).toBe('/shop/web 00000001: health unknown');
     expect(describeEvent({ eventType: 'scheduler_disconnected_event', timestamp: '' })).toBe('');
   });
 
-  it('is about an app, or the group that the app is in', () => {
+  it('matches its app and the groups that contain the app', () => {
     const event = status(1, 'TASK_RUNNING');
     expect([isAbout(event, '/shop/web'), isAbout(event, '/shop'), isAbout(event, '/')]).toEqual([true, true, true]);
     expect([isAbout(event, '/sho'), isAbout(event, '/other')]).toEqual([false, false]);
   });
 });
 
-describe('the tasks whose output is wanted', () => {
+describe('the tasks selected for logs', () => {
   const mesosTask = (n: number, time: number, id = taskId(n)) => ({
     id,
     statuses: [{ timestamp: time }, { timestamp: time + 1 }],
@@ -132,7 +129,7 @@ describe('the tasks whose output is wanted', () => {
     return { world, ids: async () => (await find()).map((task) => task.id) };
   };
 
-  it('are those that run, and when none does the one that ended last', async () => {
+  it('are the running ones, or else the one that ended last', async () => {
     expect(await finder([1, 2], [mesosTask(3, 10)]).ids()).toEqual([taskId(1), taskId(2)]);
     expect(await finder([], [mesosTask(4, 20), mesosTask(3, 10)]).ids()).toEqual([taskId(4)]);
     expect(await finder([1], [mesosTask(4, 20), mesosTask(3, 10)], true).ids()).toEqual([
@@ -147,7 +144,7 @@ describe('the tasks whose output is wanted', () => {
     await expect(finder([], [other]).ids()).rejects.toThrow('no app');
   });
 
-  it('while following, are also those that lived only between two looks', async () => {
+  it('include tasks that started and ended between two polls', async () => {
     const { world, ids } = finder([], [mesosTask(1, 10)]);
     expect(await ids()).toEqual([taskId(1)]);
     world.ended.push(mesosTask(2, 12));
@@ -184,7 +181,7 @@ describe("an app's history", () => {
     version: async (_: string, wanted: string) => versions.find(({ version }) => version === wanted),
   } as unknown as MarathonClient;
 
-  it('is newest first, with commits and what each changed', async () => {
+  it('lists versions newest first, with their commits and changes', async () => {
     const history = await appHistory(marathon, '/a', 3);
     expect(history.map(({ commit, current }) => [commit, current])).toEqual([
       ['c0ffee4', true],
@@ -198,7 +195,7 @@ describe("an app's history", () => {
     ]);
   });
 
-  it('is that of a pod, too', async () => {
+  it('is available for pods too', async () => {
     const pods = [2, 1].map((instances) => ({
       id: '/p',
       version: `v${instances}`,
@@ -217,14 +214,14 @@ describe("an app's history", () => {
     ]);
   });
 
-  it('is gone back in by version, by commit, or to the one before', async () => {
+  it('finds a version to restore by version, by commit, or as the previous one', async () => {
     expect((await findVersion(marathon, '/a', undefined)).version).toBe(versions[2]?.version);
     expect((await findVersion(marathon, '/a', versions[0]!.version)).version).toBe(versions[0]?.version);
     expect((await findVersion(marathon, '/a', 'c0ffee2')).version).toBe(versions[1]?.version);
     await expect(findVersion(marathon, '/a', 'dead')).rejects.toMatchObject({ kind: 'notFound' });
   });
 
-  it('is gone back in from the current version, also when a later one was cancelled', async () => {
+  it('searches back from the current version, even if a later one was cancelled', async () => {
     const cancelled = { ...marathon, app: async () => versions[1] } as unknown as MarathonClient;
     expect((await findVersion(cancelled, '/a', undefined)).version).toBe(versions[0]?.version);
   });

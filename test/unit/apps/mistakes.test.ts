@@ -41,7 +41,7 @@ it.each([
   [{ id: '/shop/database', apps: [{ id: '/shop/db/mysql', cmd: 'x' }] }, '/groups(0)/apps(0)/id', '/shop/database'],
   [{ id: '/shop/db:v1', apps: [{ id: '/shop/db/mysql', cmd: 'x' }] }, '/groups(0)/apps(0)/id', '/shop/db:v1'],
   [{ id: 'a', groups: [{ id: '/shop/b', apps: [{ id: 'c', cmd: 'x' }] }] }, '/groups(0)/groups(0)/id', '/shop/a'],
-])('a member outside its group is refused as that: %j', async (inner, path, parent) => {
+])('reports a member outside its group as such: %j', async (inner, path, parent) => {
   const definitions = [toDefinitions('group.json', { id: '/shop', groups: [inner] })];
   refusePartsOfGroups(definitions);
   await expect(refuseMistakes(marathon(), definitions)).rejects.toThrow(
@@ -62,8 +62,8 @@ it("an error's details have Marathon's own messages, and then their explanations
   });
 });
 
-describe('a folder with mistakes', () => {
-  it('is refused as a whole, with the place of each', async () => {
+describe('a folder with invalid definitions', () => {
+  it('is rejected as a whole, with the position of each error', async () => {
     const files = {
       'a.json': '{"id": "/a",\n "cmd": "sleep 9",\n "instances": "2",\n "mem": "512m"}',
       'b.yml': 'id: /b\ncmd: sleep 9\n',
@@ -77,7 +77,7 @@ describe('a folder with mistakes', () => {
     );
   });
 
-  it('names places in groups and in answers of Marathon', async () => {
+  it('reports positions inside groups and saved responses of Marathon', async () => {
     const files = {
       'group.yml': 'id: /g\ngroups:\n- id: sub\n  apps:\n  - id: web\n    cmd: sleep 9\n    cpus: many\n',
       'saved.json': '{"apps": [\n{"id": "/x", "cmd": "sleep 9"},\n{"id": "/y",\n "cmd": true}]}',
@@ -87,7 +87,7 @@ describe('a folder with mistakes', () => {
   });
 });
 
-describe('a mistake that apps share', () => {
+describe('an error that several apps share', () => {
   it.each([
     ['by an alias', 'resourceLimits: &u\n  cpus: many\n', 'resourceLimits: *u\n'],
     ['by a merge key', '<<: &u\n  mem: 512m\n', '<<: *u\n'],
@@ -102,7 +102,7 @@ describe('the rules', () => {
   const secret = '{"id": "/a", "cmd": "sleep 9", "env": {"A": {"secret": "a"}}, "secrets": {"a": {"source": "a"}}}';
   const ownRole = '{"id": "/g/a", "cmd": "sleep 9", "role": "g"}';
 
-  it('depend on the features and groups of that Marathon', async () => {
+  it('depend on the features and groups of the destination Marathon', async () => {
     expect(await refusal({ 'a.json': secret })).toContain('Feature secrets is not enabled');
     expect(await refusal({ 'a.json': secret }, marathon({ features: ['secrets'] }))).toBeUndefined();
     const enforcing = marathon({}, [{ id: '/g', enforceRole: true }]);
@@ -110,7 +110,7 @@ describe('the rules', () => {
     expect(await refusal({ 'a.json': ownRole.replace('"g"', '"*"') }, enforcing)).toContain('got *, expected one of');
   });
 
-  it('are left to a Marathon that has others', async () => {
+  it('are not applied for an older Marathon, whose rules differ', async () => {
     expect(await refusal({ 'a.json': ownRole.replace('"g"', '"x"') }, marathon({}, [], '1.8.222'))).toBeUndefined();
   });
 
@@ -124,11 +124,11 @@ describe('the rules', () => {
   });
 });
 
-describe('definitions that are each right', () => {
+describe('definitions that are each valid alone', () => {
   const existing = (...apps: object[]) => marathon({}, [], undefined, apps);
   const app = (id: string, more: object = {}) => JSON.stringify({ id, cmd: 'sleep 9', ...more });
 
-  it('are refused if they need each other in a circle', async () => {
+  it('are rejected if their dependencies form a cycle', async () => {
     const files = { 'a.json': app('/a', { dependencies: ['b'] }), 'b.yml': 'id: /b\ncmd: xx\ndependencies: [/g]\n' };
     expect(await refusal(files)).toBeUndefined();
     const group = { id: '/g', apps: [{ id: 'web', cmd: 'xx', dependencies: ['/a'] }] };
@@ -154,7 +154,7 @@ describe('definitions that are each right', () => {
     expect(await refusal(pod, existing({ id: '/shop' }))).toContain('Applications and Pods may not share the same id');
   });
 
-  it('are refused if they change what data is reserved with', async () => {
+  it('are rejected if they change the resources that were reserved with a volume', async () => {
     const kept = (more: object = {}) => ({
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
       role: 'data',
@@ -261,7 +261,7 @@ it.each([
   expect(explainErrors([{ path, errors: [code] }], definition)).toEqual([{ path, errors: [words] }]);
 });
 
-it('names once what should be an object', () => {
+it('reports a value that should be an object only once', () => {
   const undefinedOn = (path: string) => ({ path, errors: ["'x' is undefined on object: …"] });
   const volumes = ['/volumes(0)/containerPath', '/volumes(0)/mode', '/fetch(0)/uri'].map(undefinedOn);
   expect(explainErrors(volumes, { volumes: ['/a:/a'], fetch: ['http://a'] })).toEqual([

@@ -22,7 +22,7 @@ it('a commit alone replaces no app that uses none of its files', async () => {
   expect((await plan({ cmd: 'cd /home/me/shop; exec ./web' })).change).toBe('update');
 });
 
-it('an app that runs files outside of git says how to run changed ones', () => {
+it('explains how to restart an app whose files are outside git', () => {
   const app = (id: string, folder: string) => ({ id, cmd: `cd ${folder} && exec sh run.sh` });
   const apps = [app('/same', '/home/me/shop'), app('/new', '/home/me/shop'), app('/other', '/srv')];
   const definitions = { source: 'web.json', sources: '/home/me/shop', apps, groups: [], isUnversioned: true };
@@ -38,7 +38,7 @@ it.each(['shop-old', 'shop.bak', 'shops', 'shop2'])('%s is another folder than s
   expect((await plan({ cmd: `serve /home/me/${other}/web` })).change).toBe('none');
 });
 
-it('an app whose image is another by the same name is replaced', async () => {
+it('replaces an app whose image has the same name but new content', async () => {
   const { change, labels } = await plan({}, () => true);
   expect(change).toBe('update');
   expect(labels).not.toMatchObject({ 'devcluster.time': 'before' });

@@ -16,7 +16,7 @@ const appsOf = (group: unknown): Apps => {
 };
 
 describe('the sample apps', () => {
-  it("are the agent's processes where it has their files", async () => {
+  it('run as plain processes if the agent has their files', async () => {
     const apps = appsOf(await sampleDefinitions(templatesDir, values));
     expect(apps.find(({ id }) => id === 'db')?.args).toEqual([values.node, `${values.samplesDir}/db.mjs`]);
   });

@@ -96,7 +96,7 @@ describe('the store', () => {
     ['\n', ''],
     [' grün ÄÖ \n', ' grün ÄÖ '],
     ['\ufeffsecret\r\n', 'secret'],
-  ])('takes one line without what editors add: %j', (text, value) => {
+  ])('strips the newline and byte order mark from a single line: %j', (text, value) => {
     expect(secretIn(Buffer.from(text)).toString()).toBe(value);
     const utf16 = Buffer.from(`\ufeff${text.replace('\ufeff', '')}`, 'utf16le');
     expect(secretIn(utf16).toString()).toBe(value);
@@ -148,7 +148,7 @@ K= ' x ' # said
     });
   });
 
-  it('takes a backslash that escapes nothing as one, as shells do', () => {
+  it('keeps a backslash that escapes nothing, as shells do', () => {
     const text = String.raw`A="^\d+\.\w$ \$x \`y\`"`;
     expect(parseDotenv(text, '.env').get('A')).toBe('^\\d+\\.\\w$ $x `y`');
   });
@@ -159,7 +159,7 @@ K= ' x ' # said
     ["A='x' hidden", ".env:1: the line goes on behind the closing '"],
     ['A=1\nB="hidden\nC="hidden"\n', '.env:2: the line has no closing " before that of line 3'],
     ['export A=hidden; export B=hidden', '.env:1: the line has a second export'],
-  ])('names the line of a mistake and never its content', (text, message) => {
+  ])('reports the line number of an error, but never the content', (text, message) => {
     expect(() => parseDotenv(text, '.env')).toThrowError(message);
   });
 
@@ -180,7 +180,7 @@ K= ' x ' # said
     expect(told).toEqual([expect.stringContaining('.env:1: A begins with “')]);
   });
 
-  it('gives back any value that is quoted, and never crashes', () => {
+  it('round-trips any quoted value, and never crashes', () => {
     fc.assert(
       fc.property(unicodeText(), (value) => {
         fc.pre(!/[\r\n]/.test(value));
@@ -200,8 +200,8 @@ K= ' x ' # said
   });
 });
 
-describe('references', () => {
-  it('stand for a value of env and for a file, and complete the section of secrets', () => {
+describe('secret references', () => {
+  it("replace a value of env or a volume's secret, and are added to the secrets section", () => {
     const app = {
       id: '/a',
       env: { PASSWORD: '{{secret.DB_PASSWORD}}', OTHER: '{{env.X}}' },
@@ -227,7 +227,7 @@ describe('references', () => {
     });
   });
 
-  it('become plain values where that is wanted', async () => {
+  it('become plain values on request', async () => {
     const env = { A: '{{secret.db/password}}', B: 'x-{{ secret./b }}', C: '{{secret.C}}' };
     const plainSecret = async (name: string) => `<${name}>`;
     const sources = { values: {}, lazy: {}, source: async () => undefined, plainSecret, now: new Date(0) };
@@ -262,7 +262,7 @@ describe('references', () => {
     [{ id: '/a', cmd: 'run --password {{secret.P}}' }, '/cmd'],
     [{ id: '/a', labels: { x: '{{secret.P}}' } }, '/labels/x'],
     [{ id: '/a', env: { URL: 'http://me:{{secret.P}}@host' } }, '/env/URL'],
-  ])('have no other place', (app, place) => {
+  ])('are rejected anywhere else', (app, place) => {
     expect(() => referenceSecrets(app, 'a.json')).toThrowError(
       expect.objectContaining({ code: 'SECRET_MISPLACED', message: expect.stringContaining(`a.json, at ${place}`) }),
     );

@@ -24,7 +24,7 @@ describe('targets', () => {
     await rm(folder, { recursive: true });
   });
 
-  it('have the address of a Marathon, in any of the forms that people copy', () => {
+  it('accept the URL of a Marathon in any of the forms that people copy', () => {
     expect(checkTargetUrl('https://m.example.com:8443/')).toBe('https://m.example.com:8443');
     expect(checkTargetUrl('http://m/service/marathon/ui/#/apps')).toBe('http://m/service/marathon');
     expect(checkTargetUrl('http://m/v2')).toBe('http://m');
@@ -33,7 +33,7 @@ describe('targets', () => {
     expect(() => checkTargetUrl('https://me:secret@m')).not.toThrowError(/secret@/);
   });
 
-  it('are found by name, and a near one is proposed', () => {
+  it('are found by name, with a suggestion for a misspelt one', () => {
     const list = { targets: { shared: { url: 'http://s' } } };
     expect(findTarget(list, 'shared')).toEqual({ url: 'http://s' });
     expect(() => findTarget(list, 'shard')).toThrowError(expect.objectContaining({ hint: 'Did you mean shared?' }));

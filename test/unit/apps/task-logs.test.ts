@@ -30,14 +30,14 @@ async function readAll(bytes: Buffer): Promise<string> {
 }
 
 describe('the output of a task', () => {
-  it('is complete where a piece ends in the middle of a character', async () => {
+  it('is complete when a chunk ends in the middle of a character', async () => {
     for (const shift of ['', 'a', 'aa', 'aaa']) {
       const text = `${shift}${'äöü€🙂'.repeat(20_000)}`;
       expect((await readAll(Buffer.from(text))) === text).toBe(true);
     }
   });
 
-  it('goes on behind bytes that are no text', async () => {
+  it('continues after bytes that are not valid text', async () => {
     const bytes = Buffer.concat([Buffer.alloc(100_000, 0xff), Buffer.from('\nend\n')]);
     expect((await readAll(bytes)).endsWith('\ufffd\nend\n')).toBe(true);
   });
@@ -97,7 +97,7 @@ describe('the output of a task', () => {
   });
 });
 
-it('only what was written since a time is shown, as far as lines tell it', async () => {
+it('filters lines by their timestamps with since', async () => {
   const now = Date.parse('2026-01-02T03:10:00Z');
   const shown = async (text: string, since: string, modifiedAt = now) => {
     const begun = Date.parse('2026-01-02T03:00:00Z') / 1000;
@@ -125,7 +125,7 @@ it('only what was written since a time is shown, as far as lines tell it', async
   expect(await shown('plain\n', '2026-01-02T03:04:00Z', Date.parse('2026-01-02T03:01:00Z'))).toEqual([]);
 });
 
-it('lines state their time in the formats of usual programs', () => {
+it('parses the timestamp formats of common programs', () => {
   const now = Date.parse('2026-01-02T12:00:00Z');
   const local = (text: string) => new Date(text).getTime();
   const lines: [string, number][] = [
@@ -160,7 +160,7 @@ it('lines state their time in the formats of usual programs', () => {
     expect([line, timeOfLine(line, now)]).toEqual([line, undefined]);
 });
 
-it('the last lines of a task are its own, not those about what was fetched for it', async () => {
+it("the last lines of a task exclude the agent's lines about fetched files", async () => {
   const written: Record<string, string> = {
     stderr: "Fetching URI '/a' to '/b'\nI0102 03:04:05.678901  4711 fetcher.cpp:562] Fetched '/a' to '/b'\n",
     stdout: 'no database\n',

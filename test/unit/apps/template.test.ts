@@ -30,7 +30,7 @@ describe('templates', () => {
     );
   });
 
-  it('names the place of an undefined value and what is known', () => {
+  it('reports the location of an undefined value, and lists the known values', () => {
     expect(() => renderStrings({ env: { A: '{{git.commit}}' } }, { cluster: {} }, 'app.json')).toThrowError(
       expect.objectContaining({
         kind: 'usage',
@@ -67,12 +67,12 @@ describe('expressions', () => {
     expect(built).toEqual([]);
   });
 
-  it('may be mixed with those of Go, whose words are then ours', async () => {
+  it("may be mixed with Go's templates, whose keywords then count as Handlebars", async () => {
     const cmd = '{{#if git.dirty}}{{cluster.name}}{{else}}{{env.NONE}}{{/if}} {{.Names}} \\{{name}}';
     expect(await render({ cmd })).toMatchObject({ cmd: 'blue {{.Names}} {{name}}' });
   });
 
-  it('have all of their forms', async () => {
+  it('support all forms of Handlebars', async () => {
     const cmd =
       '{{~#if git.dirty~}} {{{git.commit}}} {{else}}{{/if}}{{! see .env }}{{env.[APP_VERSION]}} {{lookup env "MEM"}}';
     expect(await render({ cmd })).toMatchObject({ cmd: 'abc 1.10 64' });
@@ -81,7 +81,7 @@ describe('expressions', () => {
     built.length = 0;
   });
 
-  it('become what Marathon wants in their place', async () => {
+  it('are converted to the type that Marathon expects', async () => {
     const app = { mem: '{{env.MEM}}', tty: '{{env.TTY}}', env: { MEM: '{{env.MEM}}', V: '{{env.APP_VERSION}}' } };
     expect(await render(app)).toMatchObject({ mem: 64, tty: true, env: { MEM: '64', V: '1.10' } });
   });
@@ -101,7 +101,7 @@ describe('expressions', () => {
     ['{{services}} {{.Name}}', /in '\{\{services\}\} \{\{\.Name\}\}'$/, 'If it is for another program'],
     ['{{cluster}}', /stands for several values/, 'There is {{cluster.name}}, {{cluster.domain}}.'],
     ['{{env}}', /stands for several values/, 'Name a variable'],
-  ])('that have no value are an error with the nearest one: %s', async (cmd, message, hint) => {
+  ])('without a value are an error that suggests the nearest name: %s', async (cmd, message, hint) => {
     await expect(render({ cmd })).rejects.toMatchObject({
       code: 'TEMPLATE_ERROR',
       message: expect.stringMatching(message),

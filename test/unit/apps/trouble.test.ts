@@ -27,8 +27,8 @@ const only = (id: string, changes: Partial<AppInfo> = {}): MarathonAnswers => ({
   apps: [{ ...appOf(id), ...changes }],
 });
 
-describe('why an app is not running', () => {
-  it('is told with its evidence', async () => {
+describe('the diagnosis of an app', () => {
+  it('states the cause with its evidence', async () => {
     const told = Object.fromEntries((await find(recorded)).map(({ app, sentence }) => [app, sentence]));
     expect(told).toEqual({
       '/crash': 'exited with 3 after 31 starts, last line: `DATABASE_URL is not set`; next try in 33 s',
@@ -46,7 +46,7 @@ describe('why an app is not running', () => {
     });
   });
 
-  it('is a lack of room, not its role, if a full cluster was last offered to another role', async () => {
+  it('blames resources, not the role, if a full cluster was last offered to another role', async () => {
     const queued = recorded.queue.find((item) => 'app' in item && item.app.id === '/shop/db')!;
     const rejectSummaryLastOffers: DeclinedOfferStep[] = [{ reason: 'UnfulfilledRole', declined: 3, processed: 3 }];
     const processedOffersSummary = { ...queued.processedOffersSummary, rejectSummaryLastOffers };
@@ -70,7 +70,7 @@ describe('why an app is not running', () => {
     expect(await sentenceWith({ hostPort: 0 })).not.toContain('hostPort');
   });
 
-  it('is told by the answer to its health check while Marathon ignores that', async () => {
+  it('quotes the response to the health check during the grace period', async () => {
     const asked: object[] = [];
     const faultOf = async (check: object) => {
       asked.push(check);
@@ -94,13 +94,13 @@ describe('why an app is not running', () => {
       'ran out of memory; its mem is 48 MB after',
     ],
     ["Failed to fetch 'https://anna:hunter2@example.com/a'", "Failed to fetch 'https://anna:(removed)@example.com/a'"],
-  ])('is told by the message %j', async (message, beginning) => {
+  ])('explains the message %j', async (message, beginning) => {
     const lastTaskFailure = { ...appOf('/dies').lastTaskFailure!, message };
     const [trouble] = await find(only('/dies', { mem: 48, lastTaskFailure }));
     expect(trouble!.sentence.slice(0, beginning.length)).toBe(beginning);
   });
 
-  it('is what a COMMAND health check has written, during the grace period and after it', async () => {
+  it('quotes the output of a COMMAND health check, during the grace period and after it', async () => {
     const checkFailure = async () => 'exited with 127: sh: curl: not found';
     const sentenceOf = async (id: string) => {
       const { healthChecks = [], tasks = [] } = appOf(id);
@@ -119,7 +119,7 @@ describe('why an app is not running', () => {
     expect(await sentenceOf('/ill')).toBe('unhealthy: `curl`: exited with 127: sh: curl: not found');
   });
 
-  it('is a readiness check that a healthy task fails', async () => {
+  it('names a readiness check that a healthy task fails', async () => {
     const [task] = appOf('/young').tasks!;
     const changes = {
       healthChecks: [],
@@ -140,7 +140,7 @@ describe('why an app is not running', () => {
     expect(await sentencesWith({ ready: true })).toEqual([]);
   });
 
-  it('is told by the node of its task once that is known to be down, whatever Marathon says', async () => {
+  it('names a node that is known to be down, whatever Marathon says', async () => {
     const well = { ...appOf('/young'), healthChecks: [], tasksRunning: 1, deployments: [] };
     const findPlace = () => ({ name: 'node-1', address: '10.0.0.1', down: true });
     const [trouble] = await findTroubles(only('/young', well), {
@@ -151,7 +151,7 @@ describe('why an app is not running', () => {
     expect(trouble!.sentence).toBe('waits for its task to be rescheduled: node-1 is unreachable');
   });
 
-  it('is a node that has left the cluster with the data, whatever Marathon says', async () => {
+  it('names a node that has left the cluster with the data, whatever Marathon says', async () => {
     const [task] = appOf('/young').tasks!;
     const tasks = [{ ...task!, localVolumes: [{}] as unknown as Task['localVolumes'] }];
     const well = { ...appOf('/young'), healthChecks: [], tasksRunning: 1, deployments: [], tasks };
@@ -160,7 +160,7 @@ describe('why an app is not running', () => {
     expect(trouble).toMatchObject({ sentence: expect.stringMatching(/^its data is on .* has left/), hopeless: true });
   });
 
-  it('is that no agent runs, with the command that starts them', async () => {
+  it('says that no agent runs, with the command that starts them', async () => {
     const { queue } = recorded;
     const fresh = { ...queue[0]!, app: appOf('/young'), processedOffersSummary: undefined } as never;
     const waiting = { ...only('/young', { tasks: [], tasksRunning: 0 }), queue: [fresh] };
@@ -172,7 +172,7 @@ describe('why an app is not running', () => {
     expect(await why(['node-2'], false)).toBe('waits for an offer of a node');
   });
 
-  it('names nodes that are down and might have room', async () => {
+  it('names nodes that are down and might have enough resources', async () => {
     const room = [{ total: { cpus: 1, mem: 1 }, free: {} }];
     const absent = async () => ({ names: ['node-2'], isAll: false });
     const [db] = await findTroubles(only('/shop/db'), { lines, nodes: async () => room, absent });
@@ -191,14 +191,14 @@ describe('why an app is not running', () => {
     );
   });
 
-  it('is data too', async () => {
+  it('has structured fields besides the sentence', async () => {
     const [crash] = await find(only('/crash'));
     expect(crash).toMatchObject({ kind: 'ended', starts: 31, nextTrySeconds: 33, hopeless: true });
     const [held] = await find(only('/shop/web'));
     expect(held).toMatchObject({ kind: 'held', by: ['/shop/db'], hopeless: false });
   });
 
-  it('is hopeless at the first end when a program or an image is missing, else after some', async () => {
+  it('is hopeless after one crash if a program or image is missing, and otherwise after several', async () => {
     const failed = async (id: string, message = appOf(id).lastTaskFailure!.message) => {
       const taskId = appOf(id).lastTaskFailure!.taskId.replace(/\d+$/, '1');
       const lastTaskFailure = { ...appOf(id).lastTaskFailure!, taskId, message };
@@ -226,7 +226,7 @@ describe('why an app is not running', () => {
     expect(trouble?.sentence).toMatch(/^can't pull the image shop:1: no such host after/);
   });
 
-  it('tells a container port from the one on the host', async () => {
+  it('distinguishes a container port from a host port', async () => {
     const mapping = { containerPort: 8080, hostPort: 0, servicePort: 0, protocol: 'tcp' as const };
     const container = { type: 'DOCKER' as const, volumes: [], portMappings: [mapping] };
     const told = async (lastFailureCause: string) => {
@@ -241,7 +241,7 @@ describe('why an app is not running', () => {
     expect(await told('no answer after 20 s')).toBe('unhealthy: TCP: no answer after 20 s');
   });
 
-  it('quotes the line that says why, not the end of a stack', async () => {
+  it('quotes the error line, not the end of a stack trace', async () => {
     const stack = ['Error: no such table: users', '    at Object.<anonymous> (/app.js:3:7)', 'Node.js v20.20.0'];
     const [trouble] = await findTroubles(only('/crash'), { nodes, lines: async () => stack });
     expect(trouble?.sentence).toContain(', it wrote: `Error: no such table: users`;');
@@ -257,7 +257,7 @@ describe('why an app is not running', () => {
     expect(missing?.sentence).toContain(', it wrote: `npm error enoent Could not read package.json`;');
   });
 
-  it("is explained without the task's last lines when these can't be read", async () => {
+  it("omits the task's last lines when they can't be read", async () => {
     const [trouble] = await findTroubles(only('/crash'), {
       nodes,
       lines: async () => Promise.reject(new Error('no agent')),
@@ -293,14 +293,14 @@ describe('why an app is not running', () => {
     });
   });
 
-  it('is not the loss of its node', async () => {
+  it('does not count the loss of a node as a crash', async () => {
     const [trouble] = await find(
       only('/crash', { lastTaskFailure: { ...appOf('/crash').lastTaskFailure!, state: 'TASK_GONE' } }),
     );
     expect(trouble?.kind).toBe('starting');
   });
 
-  it('is a crash until the next task has run longer, or was healthy', async () => {
+  it('reports a crash until the next task has run longer, or was healthy', async () => {
     const { lastTaskFailure, tasks } = appOf('/crash');
     const next = (ms: number, more: Partial<Task> = {}, starts = 1): Partial<AppInfo> => {
       const startedAt = new Date(Date.now() - ms).toISOString();
@@ -320,7 +320,7 @@ describe('why an app is not running', () => {
     );
   });
 
-  it('is a crash as well if the program ended without an error', async () => {
+  it('reports a crash also if the program exited with 0', async () => {
     const [task] = appOf('/fin').tasks!;
     const id = task!.id.replace('29', '30');
     const tasks = [{ ...task!, id, state: 'TASK_RUNNING', startedAt: new Date().toISOString() }];
@@ -329,7 +329,7 @@ describe('why an app is not running', () => {
     expect(trouble?.sentence).toMatch(/^exited with 0 after 29 starts/);
   });
 
-  it('is the node that is down, if the data is there', async () => {
+  it('names the node that is down if the data is there', async () => {
     const [task] = appOf('/web').tasks!;
     const localVolumes = [{}] as unknown as Task['localVolumes'];
     const tasks = [{ ...task!, state: 'TASK_UNREACHABLE', host: '127.1.2.3', localVolumes }];
@@ -344,11 +344,11 @@ describe('why an app is not running', () => {
     expect(await why(() => 'node-2', [{ host: '127.1.2.3', total: {}, free: {} }])).toBe('waits for node-2');
   });
 
-  it('is not the crash of an instance that rests with its data', async () => {
+  it('ignores the crash of a stopped instance that keeps its data', async () => {
     expect(await find(only('/crash', { instances: 0, tasksRunning: 0 }))).toEqual([]);
   });
 
-  it('is not asked of an app that runs, whatever failed before', async () => {
+  it('is absent for an app that runs, whatever failed before', async () => {
     expect(await find(only('/web'))).toEqual([]);
     const [task] = appOf('/web').tasks!;
     const lastTaskFailure = { ...appOf('/crash').lastTaskFailure!, taskId: task!.id, version: '2099' };
@@ -364,7 +364,7 @@ it('an instance that is being replaced is not called unhealthy', () => {
   expect(unhealthyTasks({ ...ill, tasksHealthy: 1 })).toEqual([]);
 });
 
-describe('why a pod is not running', () => {
+describe('the diagnosis of a pod', () => {
   const resources = { cpus: 0.5, mem: 32, disk: 0, gpus: 0 };
   const spec = { scaling: { instances: 1 }, role: '*', containers: [{ resources }, { resources }] };
   const pod = (containers: object[], terminationHistory: object[] = []) =>
@@ -383,7 +383,7 @@ describe('why a pod is not running', () => {
       )
     ).map(({ sentence }) => sentence);
 
-  it('is told by the container that ended', async () => {
+  it('names the container that ended', async () => {
     const termination = { exitCode: 4, message: 'Command exited with status 4' };
     const smtp = { name: 'smtp', status: 'TASK_FAILED', containerId: 'mail.instance-1.smtp.3', termination };
     expect(await why(pod([{ name: 'web', status: 'TASK_RUNNING' }, smtp]))).toEqual([
@@ -391,7 +391,7 @@ describe('why a pod is not running', () => {
     ]);
   });
 
-  it('is not a container that exited with 0, unless all did', async () => {
+  it('ignores a container that exited with 0, unless all did', async () => {
     const termination = { exitCode: 0, message: 'Command exited with status 0' };
     const setup = { name: 'setup', status: 'TASK_FINISHED', containerId: 'mail.instance-1.setup.1', termination };
     expect(await why(pod([setup, { name: 'web', status: 'TASK_RUNNING' }]))).toEqual([]);
@@ -401,7 +401,7 @@ describe('why a pod is not running', () => {
     expect(await why(pod([setup]))).toEqual([expect.stringContaining('setup exited with 0')]);
   });
 
-  it('is told by the container that failed, not by those that were ended with it or are starting again', async () => {
+  it('names the container that failed, not those that were stopped with it or are restarting', async () => {
     const end = (name: string, state: string, message: string) => ({
       name,
       status: state,
@@ -416,7 +416,7 @@ describe('why a pod is not running', () => {
     expect(await why(pod([{ name: 'smtp', status: 'TASK_STARTING' }], [history]))).toEqual(told);
   });
 
-  it('is told by the lost node that has its data', async () => {
+  it('names the lost node that has its data', async () => {
     const status = pod([{ name: 'web', status: 'TASK_UNREACHABLE' }]);
     const [instance] = status.instances;
     const lost = { ...instance, agentHostname: '10.0.0.9', localVolumes: [{ containerPath: 'data' }] };
@@ -428,7 +428,7 @@ describe('why a pod is not running', () => {
     expect(left!.sentence).toMatch(/^its data is on 10\.0\.0\.9, which has left the cluster: /);
   });
 
-  it('is nothing while the lost node had an instance that is not wanted any more', async () => {
+  it('is absent if the lost node only had a surplus instance', async () => {
     const status = pod([{ name: 'web', status: 'TASK_RUNNING' }]);
     const places = async () => () => ({ name: 'node-1', address: '10.0.0.1', down: true });
     const among = (instances: number) => {
@@ -439,24 +439,24 @@ describe('why a pod is not running', () => {
     expect(await among(0)).toEqual([]);
   });
 
-  it('is not told by a container that was lost with its node', async () => {
+  it('ignores a container that was lost with its node', async () => {
     const message = 'Unreachable agent re-reregistered';
     const history = { message, containers: [{ containerId: 'mail.instance-1.web.1', lastKnownState: 'TASK_GONE' }] };
     expect(await why(pod([{ status: 'TASK_STAGING' }], [history]))).toEqual(['waits for an offer of a node']);
   });
 
-  it('is not told by a container that was stopped on purpose', async () => {
+  it('ignores a container that was stopped on purpose', async () => {
     const stopped = { name: 'web', status: 'TASK_KILLED', containerId: 'mail.instance-1.web.1', termination: {} };
     expect(await why(pod([stopped]))).toEqual(['waits for an offer of a node']);
   });
 
-  it('is told by what all its containers need', async () => {
+  it('adds up the resources of all its containers', async () => {
     expect(
       await why(pod([{ status: 'TASK_STAGING' }]), [{ reason: 'InsufficientCpus', declined: 2, processed: 2 }]),
     ).toEqual(['waits: no node has 1 cpus free']);
   });
 
-  it('is nothing while all of it runs', async () => {
+  it('is absent while all containers run', async () => {
     expect(await why(pod([{ status: 'TASK_RUNNING' }]))).toEqual([]);
   });
 });

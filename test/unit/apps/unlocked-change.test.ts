@@ -20,7 +20,7 @@ async function lockedChange({ force }: Force) {
   return result;
 }
 
-describe('a deployment in the way of a change', () => {
+describe('a deployment that blocks a change', () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'deployments-'));
@@ -28,19 +28,19 @@ describe('a deployment in the way of a change', () => {
   afterEach(() => rmSync(folder, { recursive: true }));
   const change = (shared: boolean) => changeUnlocked(lockedChange, ownDeployments(folder, shared).isAbandoned);
 
-  it('gives way in a cluster of one’s own, and is somebody else’s on a shared one', async () => {
+  it("is cancelled on the user's own cluster, but not on a shared one", async () => {
     expect(await change(false)).toBe(result);
     await expect(change(true)).rejects.toMatchObject({ code: 'MARATHON_CONFLICT' });
   });
 
-  it('is a lock while a command waits for it, and gives way when that has ended', async () => {
+  it('blocks while a command waits for it, and is cancelled after that command has ended', async () => {
     ownDeployments(folder, false).begin('old');
     await expect(change(false)).rejects.toMatchObject({ code: 'MARATHON_CONFLICT' });
     writeFileSync(join(folder, 'old'), JSON.stringify({ pid: process.pid, startTime: 'of a process before' }));
     expect(await change(true)).toBe(result);
   });
 
-  it('gives way when the command no longer waits for it, though that lives on, as `deploy --watch` does', async () => {
+  it('is cancelled when a command that still runs no longer waits for it, as with `deploy --watch`', async () => {
     const marathon = {
       async *events() {
         yield { eventType: 'event_stream_attached' };
@@ -90,8 +90,8 @@ describe('a command whose Marathon becomes unreachable after it has accepted the
   });
 });
 
-describe('a change whose Marathon ends before it answers', () => {
-  it('is made again when another leads', async () => {
+describe('a change whose Marathon fails before it responds', () => {
+  it('is repeated on the next leader', async () => {
     const server = createServer((request) => request.socket.destroy());
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const { port } = server.address() as AddressInfo;
