@@ -86,14 +86,14 @@ function placesIn(text: string): Definitions['placeOf'] {
   type Entry = { kind: 'apps' | 'groups'; place: (steps: readonly (string | number)[]) => TextPlace };
   let entries: Entry[] | undefined;
   const read = () =>
-    atOnce(readYamlDocuments(text)).values.flatMap(({ value, place }): Entry[] => {
+    atOnce(readYamlDocuments(text)).values.flatMap(({ value, place: locate }): Entry[] => {
       const isAnswer = value !== null && typeof value === 'object' && !('id' in value);
       const outside = isAnswer ? ['app', 'apps'].filter((name) => name in value).slice(0, 1) : [];
       const content = valueAt(value, outside);
       const list: unknown[] = Array.isArray(content) ? content : [content];
       return list.map((entry, i) => ({
         kind: isGroup(entry as object) ? 'groups' : 'apps',
-        place: (steps) => place([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
+        place: (steps) => locate([...outside, ...(Array.isArray(content) ? [i] : []), ...steps], true),
       }));
     });
   return (kind, index, steps, part) => {
