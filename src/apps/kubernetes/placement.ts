@@ -39,13 +39,23 @@ export function placementOf(
   say: Say,
 ): Record<string, unknown> {
   const warnAtPod = (text: string) => say('constraints', text, ...places.pod);
-  const placement: Placement = { labels, keepsData, warn: warnAtPod, nodes: [], together: [], apart: [], spread: new Map() };
+  const placement: Placement = {
+    labels,
+    keepsData,
+    warn: warnAtPod,
+    nodes: [],
+    together: [],
+    apart: [],
+    spread: new Map(),
+  };
   for (const constraint of constraints) {
     const [field] = constraint;
     const key = wellKnown[field] ?? field;
     const isConverted = isKey(key) && addConstraint(placement, key, constraint);
-    if (!isConverted) warnAtPod(`${constraint.join(' ')} is left out: label the nodes, and choose them by a nodeSelector.`);
-    if (!wellKnown[field] && isKey(key)) warnAtPod(`Nodes need the label '${key}', as Mesos' agents had the attribute.`);
+    if (!isConverted)
+      warnAtPod(`${constraint.join(' ')} is left out: label the nodes, and choose them by a nodeSelector.`);
+    if (!wellKnown[field] && isKey(key))
+      warnAtPod(`Nodes need the label '${key}', as Mesos' agents had the attribute.`);
   }
   return toPodSpec(placement);
 }
