@@ -23,8 +23,8 @@ describe.skipIf(
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([startBrowser(), place.json('up', '--no-samples')]);
-    const { endpoints } = await place.query<{ endpoints: { marathon: string } }>('status');
+    [browser] = await Promise.all([startBrowser(), place.spawn('up', '--no-samples', '--json').json()]);
+    const { endpoints } = await place.run('status', '--json').json<{ endpoints: { marathon: string } }>();
     const headers = { 'Content-Type': 'application/json' };
     const made = await fetch(`${endpoints.marathon}/v2/apps`, {
       method: 'POST',
@@ -57,7 +57,7 @@ describe.skipIf(
     });
 
   step('the first page shows which app is broken, and why', async () => {
-    const { url } = await place.query<{ url: string }>('open');
+    const { url } = await place.run('open', '--json').json<{ url: string }>();
     await page.goto(url);
     await page.getByRole('heading', { name: 'One app needs attention' }).waitFor();
     const reason = page.getByRole('listitem').filter({ hasText: '/shop/checkout' });
@@ -177,7 +177,7 @@ describe.skipIf(
     await page.getByRole('link', { name: 'Cluster', exact: true }).click();
     const nodes = page.getByRole('listitem', { name: /^node-/ }).filter({ hasNotText: hostname });
     const other = nodes.filter({ has: page.getByRole('button', { name: 'Kill' }), hasNotText: 'failed' });
-    await place.json('node', 'kill', (await other.getAttribute('aria-label'))!);
+    await place.spawn('node', 'kill', (await other.getAttribute('aria-label'))!, '--json').json();
     await page.getByRole('region', { name: 'Outage' }).getByText('quorum').waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
     await page.getByText('No Marathon leads').waitFor();

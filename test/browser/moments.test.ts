@@ -61,9 +61,9 @@ describe.skipIf(
 
   beforeAll(async () => {
     place = await createWorkplace();
-    [browser] = await Promise.all([startBrowser(), place.json('up', '--no-samples')]);
-    ({ url } = await place.query<{ url: string }>('open'));
-    marathon = (await place.query<{ endpoints: { marathon: string } }>('status')).endpoints.marathon;
+    [browser] = await Promise.all([startBrowser(), place.spawn('up', '--no-samples', '--json').json()]);
+    ({ url } = await place.run('open', '--json').json<{ url: string }>());
+    marathon = (await place.run('status', '--json').json<{ endpoints: { marathon: string } }>()).endpoints.marathon;
     context = await newContext(browser);
   }, 5 * patienceMs);
   afterEach(async ({ task }) => {
@@ -250,8 +250,8 @@ describe.skipIf(
     const [, ...command] = (await dialog.locator('code').innerText()).split(' ');
     await dialog.getByRole('button', { name: 'Remove' }).click();
     await dialog.waitFor({ state: 'hidden' });
-    await place.json(...command);
-    expect((await place.run('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    await place.spawn(...command, '--json').json();
+    expect((await place.spawn('exec', '/kept/db', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   describe('a definition', () => {
@@ -684,8 +684,8 @@ describe.skipIf(
     const page = await visit('#/nodes');
     const { hostname } = new URL(page.url());
     const name = (await page.getByRole('listitem').filter({ hasText: hostname }).getAttribute('aria-label'))!;
-    onTestFinished(async () => void (await place.run('node', 'heal', name)));
-    await place.run('node', 'partition', name);
+    onTestFinished(async () => void (await place.spawn('node', 'heal', name)));
+    await place.spawn('node', 'partition', name);
     await seen(page, `${name}, which serves this page, is cut off from the others.`);
     await page.waitForURL((to) => to.hostname !== hostname && to.hash === '#/nodes');
     await page.getByRole('region', { name: 'What happened' }).getByText(`${name} is cut off`).waitFor();
@@ -704,7 +704,7 @@ describe.skipIf(
     await list.getByRole('row', { name: new RegExp(`unchecked running 1 of 1 .* ${node}`) }).waitFor();
     // Marathon learns it later.
     await list.route(/\/marathon\//, (route) => route.abort());
-    await place.run('node', 'kill', node);
+    await place.spawn('node', 'kill', node);
     await list
       .getByRole('row', { name: new RegExp(`unchecked starting 0 of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
@@ -718,7 +718,7 @@ describe.skipIf(
     const refusals = page.getByRole('list', { name: 'Nodes that can’t take it' });
     await refusals.getByText(`${node} doesn’t answer`).waitFor();
     await page.getByRole('link', { name: 'Apps' }).click();
-    await place.run('stop');
+    await place.spawn('stop');
     await seen(page, 'The cluster doesn’t answer');
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();

@@ -44,7 +44,7 @@ describe.skipIf(none)('generate compose', () => {
   });
 
   it('writes a file with which docker-compose runs the same cluster without devcluster, for its owner alone', async () => {
-    const { code, stderr } = await place.run('generate', 'compose', '-o', 'docker-compose.yml');
+    const { code, stderr } = await place.spawn('generate', 'compose', '-o', 'docker-compose.yml');
     expect(code, stderr).toBe(0);
     const file = parse(await readFile(join(place.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
     expect(Object.keys(file.services)).toEqual(['node-1', 'node-2', 'node-3', 'port-forwarder']);
@@ -72,7 +72,7 @@ describe.skipIf(none)('generate compose', () => {
       join(place.folder, 'devcluster.yml'),
       "version: 1\ncomponents: { zookeeper: { engine: mesos, image: 'zookeeper:3.9' } }\n",
     );
-    const { services } = await place.json<ComposeFile>('generate', 'compose');
+    const { services } = await place.spawn('generate', 'compose', '--json').json<ComposeFile>();
     expect(services['node-1']).toMatchObject({ hostname: 'node-1', networks: { cluster: { aliases: ['node-1'] } } });
     expect(services['node-1-host']).toMatchObject({ network_mode: 'service:node-1', depends_on: ['node-1'] });
     expect(services['node-1-zookeeper']).toMatchObject({ network_mode: 'service:node-1', image: 'zookeeper:3.9' });

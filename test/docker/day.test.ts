@@ -25,12 +25,12 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   const write = (name: string, content: string) => writeFile(join(place.folder, name), content);
   /** Of its own for each run, since images are shared by all of the engine's users. */
   const image = () => `devcluster-test/${place.cluster}`;
-  const deploy = (...args: string[]) => place.run('deploy', '--image', image(), ...args);
+  const deploy = (...args: string[]) => place.spawn('deploy', '--image', image(), ...args);
 
   beforeAll(async () => {
     place = await createDockerWorkplace();
     await makeTinyImage(testEngine);
-    await place.json('up', '--nodes', '1', '--no-samples');
+    await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
   });
 
   afterAll(async () => {
@@ -46,15 +46,15 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   });
 
   it('says that an inventory runs tasks on this machine, unless it connects to the nodes', async () => {
-    const local = await place.run('generate', 'inventory');
+    const local = await place.spawn('generate', 'inventory');
     expect(local.stdout).toContain('ansible_connection: local');
     expect(local.stderr).toContain('runs tasks on this machine');
-    const inNodes = await place.run('generate', 'inventory', '--in-nodes');
+    const inNodes = await place.spawn('generate', 'inventory', '--in-nodes');
     expect([inNodes.stdout, inNodes.stderr]).toEqual([expect.stringContaining('community.docker.docker'), '']);
   });
 
   it('builds the source into an image named by the commit, and deploys it with its secrets', async () => {
-    const { ended } = place.start(['secret', 'set', '/team/db'], {}, planted);
+    const { ended } = place.with({ input: planted }).spawn('secret', 'set', '/team/db');
     expect((await ended).code).toBe(0);
     git('init', '-q');
     await write('.gitignore', 'state\nconfig\n');
@@ -83,10 +83,10 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     const commit = git('rev-parse', 'HEAD');
     expect(stderr).toContain(`image ${image()}:${commit} built`);
-    expect(await place.query('history', '/shop/web')).toMatchObject([{ commit, image: `${image()}:${commit}` }]);
-    const inside = await place.run('exec', 'app:/shop/web', '--', 'sh', '-c', `echo \${#DB}; cat /word /keys/db`);
+    expect(await place.run('history', '/shop/web', '--json').json()).toMatchObject([{ commit, image: `${image()}:${commit}` }]);
+    const inside = await place.spawn('exec', 'app:/shop/web', '--', 'sh', '-c', `echo \${#DB}; cat /word /keys/db`);
     expect(inside.stdout).toBe(`${planted.length}\nfirst\n${planted}`);
-    const { endpoints } = await place.query<StatusDocument>('status');
+    const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
     for (const path of ['/v2/apps', '/v2/tasks'])
       expect(await (await fetch(endpoints!.marathon + path)).text()).not.toContain(planted);
   });
@@ -95,13 +95,13 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect((await deploy()).stderr).toContain('already exists');
     await write('word', 'second\n');
     expect((await deploy()).stderr).toMatch(/image \S+-dirty\.[0-9a-f]{12} built/);
-    const inside = await place.run('exec', 'app:/shop/web', '--', 'cat', '/word');
+    const inside = await place.spawn('exec', 'app:/shop/web', '--', 'cat', '/word');
     expect(inside.stdout).toBe('second\n');
   });
 
   it('restarts nothing when what runs is committed, but builds an image with that name', async () => {
     const tasks = async () =>
-      (await place.query<{ tasks: { id: string }[] }[]>('apps', '--tasks')).flatMap((app) =>
+      (await place.run('apps', '--tasks', '--json').json<{ tasks: { id: string }[] }[]>()).flatMap((app) =>
         app.tasks.map(({ id }) => id),
       );
     const before = await tasks();
@@ -111,7 +111,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     expect(code, stdout + stderr).toBe(0);
     expect(stderr).toContain(`image ${image()}:${commit} built`);
     expect(await tasks()).toEqual(before);
-    expect(await place.json('diff', '--image', image())).toMatchObject({
+    expect(await place.spawn('diff', '--image', image(), '--json').json()).toMatchObject({
       changes: [{ id: '/shop/web', change: 'none' }],
     });
     await write('word', 'third\n');
@@ -120,7 +120,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
   });
 
   it('shows the last lines of a Dockerfile that fails, and deploys nothing', async () => {
-    const versions = async () => (await place.query<{ version: string }[]>('apps')).map(({ version }) => version);
+    const versions = async () => (await place.run('apps', '--json').json<{ version: string }[]>()).map(({ version }) => version);
     const before = await versions();
     await write('Dockerfile', `FROM ${tinyImage}\nCOPY no-such-file /x\n`);
     const { code, stderr } = await deploy();
@@ -147,8 +147,8 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     const { code, stderr } = await deploy('mounted.json');
     expect(code, stderr).toBe(0);
     expect(stderr).not.toContain("can't see");
-    expect((await place.run('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe('from my folder\n');
-    await place.json('remove', '/mounted');
+    expect((await place.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe('from my folder\n');
+    await place.spawn('remove', '/mounted', '--json').json();
     // For the engine, this is a folder of its own process.
     const here = `/proc/self/task/${process.pid}`;
     const record = await readFile(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'), 'utf8');

@@ -31,7 +31,7 @@ describe.skipIf(none)('a throw-away cluster in Docker', () => {
   it('is removed when its owner is killed', async () => {
     // Ends with its parent, which can't hand a SIGKILL on.
     const stays = 'echo running; while kill -0 $PPID; do sleep 0.1; done 2>/dev/null';
-    const { child, ended } = place.start(['run', '-c', place.cluster, '--', 'sh', '-c', stays]);
+    const { child, ended } = place.spawn('run', '-c', place.cluster, '--', 'sh', '-c', stays);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
     expect(await place.remains()).not.toEqual([]);
     child.kill('SIGKILL');

@@ -405,14 +405,14 @@ describe.skipIf(none)('images of real programs', () => {
       for (const name of names) await registry.put(name, '1', name);
       const references = names.map((name) => `${registry.host}/${name}:1`);
       await configure(references);
-      const before = await place.run('images', 'list');
+      const before = await place.spawn('images', 'list');
       expect(before.code).toBe(0);
       expect(before.stdout).toMatch(/COMPONENT +IMAGE +HERE +PINNED/);
       for (const reference of references) expect(before.stdout).toMatch(new RegExp(`${reference} +no +–`));
-      const { code, stdout, stderr } = await place.run('images', 'pull');
+      const { code, stdout, stderr } = await place.spawn('images', 'pull');
       expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('2 of 2 images were pulled') });
       for (const reference of references) expect(stderr).toContain(`✔ Pulling ${reference}`);
-      const after = await place.json<{ images: { here: boolean; digest: string; pinned: string }[] }>('images', 'list');
+      const after = await place.spawn('images', 'list', '--json').json<{ images: { here: boolean; digest: string; pinned: string }[] }>();
       for (const { here, digest, pinned } of after.images) expect([here, pinned]).toEqual([true, digest]);
     });
 
@@ -426,7 +426,7 @@ describe.skipIf(none)('images of real programs', () => {
       terminal.type('\x03');
       expect(await terminal.ended).toBe(130);
       registry.behave(name, { kind: 'serves' });
-      expect(await place.json('images', 'pull')).toMatchObject({ images: [{ pulled: true }] });
+      expect(await place.spawn('images', 'pull', '--json').json()).toMatchObject({ images: [{ pulled: true }] });
     });
   });
 });

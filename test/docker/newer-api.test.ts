@@ -26,7 +26,7 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
   });
 
   it('starts, runs Docker tasks, and stops, without using a version that is refused', async () => {
-    await place.json('up', '--no-samples');
+    await place.spawn('up', '--no-samples', '--json').json();
     const [bound] = (await place.inspect('node-1')).Mounts.filter(({ Type }) => Type === 'bind');
     expect(bound?.Source).toBe(api.socketPath);
     const file = join(place.folder, 'web.json');
@@ -44,14 +44,14 @@ describe.skipIf(none)('a cluster by the API as Docker 29 has it', () => {
       healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', portIndex: 0, delaySeconds: 0, intervalSeconds: 1 }],
     };
     await writeFile(file, JSON.stringify(web));
-    await place.json('deploy', file);
-    const [app] = await place.query<{ tasks: { ports: number[] }[] }[]>('apps');
+    await place.spawn('deploy', file, '--json').json();
+    const [app] = await place.run('apps', '--json').json<{ tasks: { ports: number[] }[] }[]>();
     const reply = await httpCall(`http://127.0.0.1:${app!.tasks[0]!.ports[0]}/`, { timeoutMs: 10_000 });
     expect(reply.body.toString()).toBe('served');
-    expect((await place.run('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');
-    expect((await place.run('logs', 'app:/web')).stdout).toContain('listening');
-    expect((await place.run('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
-    expect((await place.run('down')).code).toBe(0);
+    expect((await place.spawn('exec', 'app:/web', '--', 'cat', '/proc/self/comm')).stdout).toBe('cat\n');
+    expect((await place.spawn('logs', 'app:/web')).stdout).toContain('listening');
+    expect((await place.spawn('doctor')).stdout).toContain('Docker 29.0.0 (API 1.52');
+    expect((await place.spawn('down')).code).toBe(0);
     expect(await place.remains()).toEqual([]);
     expect({ refused: api.refused, versions: [...api.versions].sort() }).toEqual({
       refused: [],

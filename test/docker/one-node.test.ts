@@ -32,7 +32,7 @@ describe.skipIf(none)('a single node in Docker', () => {
 
   beforeAll(async () => {
     place = await createDockerWorkplace();
-    made = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+    made = await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {
     await place?.close();
@@ -44,9 +44,9 @@ describe.skipIf(none)('a single node in Docker', () => {
     const file = join(place.folder, 'app.json');
     const args = ['/usr/local/bin/node', '-e', script];
     await writeFile(file, JSON.stringify({ id, args, cpus: 0.1, mem: 32, portDefinitions: [{ port: 0 }] }));
-    await place.json('deploy', file);
+    await place.spawn('deploy', file, '--json').json();
     onTestFinished(async () => void (await fetch(`${made.endpoints?.marathon}/v2/apps${id}`, { method: 'DELETE' })));
-    const [task] = (await place.query<App[]>('apps')).find((app) => app.id === id)!.tasks;
+    const [task] = (await place.run('apps', '--json').json<App[]>()).find((app) => app.id === id)!.tasks;
     // On Linux, `apps` has the node's address, where the forwarder isn't asked.
     return { host: '127.0.0.1', port: task!.ports[0]! };
   };
@@ -124,11 +124,8 @@ describe.skipIf(none)('a single node in Docker', () => {
       hostname: 'till',
       expose: '80',
     };
-    await place.json(
-      'deploy',
-      await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters),
-    );
-    const output = async () => (await place.run('logs', '/names')).stdout;
+    await place.spawn('deploy', await defineContainer('/names', 'cat /etc/hosts /etc/resolv.conf; exec sleep 999', parameters), '--json').json();
+    const output = async () => (await place.spawn('logs', '/names')).stdout;
     await expect
       .poll(output, { timeout: 20_000 })
       .toMatch(/localhost.*127\.0\.0\.9\tledger\.test.*nameserver .*search shop\.test/s);
@@ -138,8 +135,8 @@ describe.skipIf(none)('a single node in Docker', () => {
     const healthChecks = [
       { protocol: 'COMMAND', command: { value: 'curl localhost' }, intervalSeconds: 1, delaySeconds: 0 },
     ];
-    await place.json('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait');
-    const apps = async () => (await place.run('apps')).stdout;
+    await place.spawn('deploy', await defineContainer('/checked', 'exec sleep 999', {}, { healthChecks }), '--no-wait', '--json').json();
+    const apps = async () => (await place.spawn('apps')).stdout;
     await expect.poll(apps, { timeout: 30_000 }).toMatch(/`curl localhost` exited with 127: .*curl: .*not found/);
   });
 
@@ -161,9 +158,9 @@ describe.skipIf(none)('a single node in Docker', () => {
       { ...polite, id: '/container', container: { type: 'MESOS' }, networks: [{ mode: 'container/bridge' }] },
     ];
     await writeFile(join(place.folder, 'apps.json'), JSON.stringify(apps));
-    await place.json('deploy', 'apps.json');
-    await place.json('stop');
-    await place.json('start');
+    await place.spawn('deploy', 'apps.json', '--json').json();
+    await place.spawn('stop', '--json').json();
+    await place.spawn('start', '--json').json();
 
     const states = async () => {
       const answer = await fetch(`${made.endpoints?.mesos}/tasks`);
@@ -173,18 +170,18 @@ describe.skipIf(none)('a single node in Docker', () => {
     await expect
       .poll(states, { timeout: 30_000 })
       .toEqual(['TASK_KILLED', 'TASK_KILLED', 'TASK_RUNNING', 'TASK_RUNNING']);
-    expect((await place.run('apps')).stdout).not.toContain('exited with 0');
+    expect((await place.spawn('apps')).stdout).not.toContain('exited with 0');
   });
 
   it('shows in its status why it has ended', async () => {
-    const status = () => place.query<StatusDocument>('status');
+    const status = () => place.run('status', '--json').json<StatusDocument>();
     const { Id } = await place.inspect('node-1');
     // From its next start on, this container's host has an unhandled error on SIGUSR2.
     const fault = `process.on('SIGUSR2', () => { throw new Error('a bug'); });`;
     await testEngine.exec(Id, ['/bin/sh', '-c', 'printf "\\n%s\\n" "$0" >> "$1"', fault, inImage.host]);
-    const killed = await place.json<StatusDocument>('node', 'kill', 'node-1');
+    const killed = await place.spawn('node', 'kill', 'node-1', '--json').json<StatusDocument>();
     expect(killed.nodes[0]?.failure).toMatchObject({ cause: 'killed', restart: 'none' });
-    expect((await place.json<StatusDocument>('start')).nodes[0]).not.toHaveProperty('failure');
+    expect((await place.spawn('start', '--json').json<StatusDocument>()).nodes[0]).not.toHaveProperty('failure');
 
     const { pid } = JSON.parse(await testEngine.exec(Id, ['cat', inContainer.pidFile]));
     await testEngine.exec(Id, ['/bin/sh', '-c', `kill -USR2 ${pid}`]);
@@ -206,7 +203,7 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   beforeAll(async () => {
     engine = await startVmEngine();
     place = await createDockerWorkplace({ DOCKER_HOST: `unix://${engine.socketPath}` });
-    status = await place.json<StatusDocument>('up', '--nodes', '1', '--no-samples');
+    status = await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {
     await place?.close();
@@ -223,15 +220,15 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   });
 
   it('resolves names, and says that other clients need TCP', async () => {
-    expect((await place.run('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
+    expect((await place.spawn('dns', 'leader.mesos')).stdout).toContain(status.nodes[0]?.address);
     for (const command of [['doctor'], ['env'], ['resolver', 'status']]) {
-      const { stdout, stderr } = await place.run(...command);
+      const { stdout, stderr } = await place.spawn(...command);
       expect(stdout + stderr, command[0]).toContain("Docker doesn't forward UDP");
     }
   });
 
   it('starts at the same ports right after it was stopped', async () => {
-    await place.json('stop');
-    expect((await place.json<StatusDocument>('up', '--no-samples')).endpoints).toEqual(status.endpoints);
+    await place.spawn('stop', '--json').json();
+    expect((await place.spawn('up', '--no-samples', '--json').json<StatusDocument>()).endpoints).toEqual(status.endpoints);
   });
 });

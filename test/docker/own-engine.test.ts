@@ -41,7 +41,7 @@ describe.skipIf(none)('an engine that fails', () => {
 
   /** Runs a command that should fail. */
   const failing = async (...args: string[]) => {
-    const { code, stdout } = await place.run(...args, '--json');
+    const { code, stdout } = await place.spawn(...args, '--json');
     return { code, error: JSON.parse(stdout).error };
   };
   /**
@@ -49,7 +49,7 @@ describe.skipIf(none)('an engine that fails', () => {
    */
   const upUntilStarted = async (act: () => unknown) => {
     for (;;) {
-      const { child, ended } = place.start(['up', '--no-samples', '--verbose', '--json']);
+      const { child, ended } = place.spawn('up', '--no-samples', '--verbose', '--json');
       let said = '';
       const onSaid = (chunk: Buffer) => {
         said += chunk;
@@ -62,7 +62,7 @@ describe.skipIf(none)('an engine that fails', () => {
       if (code !== 0) return { code, error: JSON.parse(stdout).error };
       engine.thaw();
       await engine.start();
-      await place.json('down');
+      await place.spawn('down', '--json').json();
     }
   };
 
@@ -71,7 +71,7 @@ describe.skipIf(none)('an engine that fails', () => {
     const { code, error } = await failing('up', '--no-samples');
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     expect(error.hint).toContain('docker system df');
-    expect((await place.run('status', '--json')).code).toBe(5);
+    expect((await place.spawn('status', '--json')).code).toBe(5);
     engine.emptyDisk();
   });
 
@@ -87,7 +87,7 @@ describe.skipIf(none)('an engine that fails', () => {
       expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
       expect(error.hint).toContain('not downloaded again');
       engine.emptyDisk();
-      expect(await place.json('images', 'pull', '--config', 'images.yml')).toMatchObject({
+      expect(await place.spawn('images', 'pull', '--config', 'images.yml', '--json').json()).toMatchObject({
         images: [{ pulled: true }],
       });
     } finally {
@@ -107,7 +107,7 @@ describe.skipIf(none)('an engine that fails', () => {
       const { code, error } = await failing('up', '--config', 'empty.yml');
       expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_SUCH_PROGRAM' } });
       expect(error.message).toContain(`node-1/zookeeper (${image}) can't be started`);
-      expect((await place.run('status', '--json')).code).toBe(5);
+      expect((await place.spawn('status', '--json')).code).toBe(5);
     } finally {
       await registry.close();
     }
@@ -118,9 +118,9 @@ describe.skipIf(none)('an engine that fails', () => {
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_DOCKER' } });
     expect((await failing('status')).error.code).toBe('NO_DOCKER');
     await engine.start();
-    expect(await place.json('up', '--no-samples')).toMatchObject({ state: 'running' });
-    await place.json('down');
-    expect((await place.run('status', '--json')).code).toBe(5);
+    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
+    await place.spawn('down', '--json').json();
+    expect((await place.spawn('status', '--json')).code).toBe(5);
   });
 
   it("hangs while a cluster is created: 'up' ends anyway, and works when the engine does", async () => {
@@ -128,19 +128,19 @@ describe.skipIf(none)('an engine that fails', () => {
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'NO_DOCKER' } });
     expect(error.message).toContain('does not answer any more');
     engine.thaw();
-    expect(await place.json('up', '--no-samples')).toMatchObject({ state: 'running' });
+    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
   });
 
   it('has a full disk under a cluster: starting anything fails with the reason, and works with all apps when there is space', async () => {
-    await place.json('up', '--no-samples');
+    await place.spawn('up', '--no-samples', '--json').json();
     await writeFile(join(place.folder, 'nap.json'), '{"id":"/nap","cmd":"exec sleep 10000","cpus":0.1,"mem":32}');
-    await place.json('deploy', 'nap.json');
-    await place.json('stop');
+    await place.spawn('deploy', 'nap.json', '--json').json();
+    await place.spawn('stop', '--json').json();
     await engine.fillDisk(0);
     const { code, error } = await failing('start', '--timeout', '20');
     expect({ code, error }).toMatchObject({ code: 3, error: { code: 'DISK_FULL' } });
     engine.emptyDisk();
-    expect(await place.json('up')).toMatchObject({ state: 'running' });
+    expect(await place.spawn('up', '--json').json()).toMatchObject({ state: 'running' });
     await until(observe(place).apps, ([app]) => app?.tasksRunning === 1);
   });
 });
@@ -153,20 +153,20 @@ it.skipIf(noNetwork)('starts offline, and takes new nameservers at the next `up`
   const config = join(place.folder, 'devcluster.yml');
   await writeFile(config, 'nodes: 1\n');
   const up = async () => {
-    const { code, stderr } = await place.run('up', '--no-samples', '--config', config);
+    const { code, stderr } = await place.spawn('up', '--no-samples', '--config', config);
     expect(code, stderr).toBe(0);
     return stderr;
   };
 
   await up();
-  await place.run('exec', 'node-1', '--', 'sh', '-c', 'echo kept >note');
-  expect((await place.run('dns', 'example.test')).stderr).toContain('no nameserver that containers can use');
+  await place.spawn('exec', 'node-1', '--', 'sh', '-c', 'echo kept >note');
+  expect((await place.spawn('dns', 'example.test')).stderr).toContain('no nameserver that containers can use');
 
   await network.serve({ '198.51.100.1': '192.0.2.1' });
   network.setNameservers('198.51.100.1');
   expect(await up()).toContain('Restarting node-1');
-  expect((await place.run('dns', 'example.test')).stdout).toContain('192.0.2.1');
-  expect((await place.run('exec', 'node-1', '--', 'cat', 'note')).stdout).toBe('kept\n');
+  expect((await place.spawn('dns', 'example.test')).stdout).toContain('192.0.2.1');
+  expect((await place.spawn('exec', 'node-1', '--', 'cat', 'note')).stdout).toBe('kept\n');
 
   network.setNameservers();
   expect(await up()).not.toContain('Restarting');
@@ -201,12 +201,12 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     place = await createDockerWorkplace(env, engine.prefix);
     observed = observe(place);
     routes('add');
-    const up = await place.run('up', '--no-samples');
+    const up = await place.spawn('up', '--no-samples');
     said = up.stderr;
     expect(up.code, said).toBe(0);
     const app = { id: '/naps', cmd: 'exec sleep 10000', cpus: 0.1, mem: 32, instances: 3 };
     await writeFile(join(place.folder, 'naps.json'), JSON.stringify(app));
-    await place.json('deploy', 'naps.json');
+    await place.spawn('deploy', 'naps.json', '--json').json();
   });
 
   afterAll(async () => {
@@ -221,7 +221,7 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   });
 
   it("shows logs from the requested time, even if the engine's clock is an hour behind the laptop's", async () => {
-    const lines = async (since: string) => (await place.run('logs', 'node-1', '--since', since)).stdout;
+    const lines = async (since: string) => (await place.spawn('logs', 'node-1', '--since', since)).stdout;
     expect(await lines('30m')).toContain('services were started');
     expect(await lines('0s')).not.toContain('services were started');
   });
@@ -234,19 +234,19 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     };
     const made = await images();
     expect(made).toHaveLength(1);
-    expect(await place.json('up', '--no-samples')).toMatchObject({ state: 'running' });
+    expect(await place.spawn('up', '--no-samples', '--json').json()).toMatchObject({ state: 'running' });
     const changes = encodeURIComponent('LABEL devcluster.image=embedded');
     const older = `images/create?fromSrc=-&repo=devcluster/node&tag=older&changes=${changes}`;
     expect((await post(older, Buffer.alloc(1024))).status).toBe(200);
     expect(await images()).toHaveLength(2);
-    const pruned = await place.json<{ removed: { reference: string }[] }>('images', 'prune', '--keep', '0');
+    const pruned = await place.spawn('images', 'prune', '--keep', '0', '--json').json<{ removed: { reference: string }[] }>();
     expect(pruned.removed.map(({ reference }) => reference)).toEqual(['devcluster/node:older']);
     expect(await images()).toEqual(made);
   });
 
   it.each(['stop', 'kill'] as const)('is whole again without anybody’s help after a %s', async (end) => {
     await engine[end]();
-    const { code, stderr } = await place.run('status');
+    const { code, stderr } = await place.spawn('status');
     expect([code, stderr]).toEqual([3, expect.stringContaining('No Docker engine answers')]);
     await engine.start();
     await observed.statusUntil(({ state }) => state === 'running');
@@ -255,13 +255,13 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
 
   it('is recreated from its data when everything that did not run was pruned, even when another network has its subnet', async () => {
     const subnet = /own network in Docker is ([\d.]+\/24)/.exec(said)![1]!;
-    await place.json('stop');
+    await place.spawn('stop', '--json').json();
     for (const what of ['containers', 'networks', 'images']) {
       const filters = what === 'images' ? `?filters=${encodeURIComponent('{"dangling":["false"]}')}` : '';
       expect((await post(`${what}/prune${filters}`)).status).toBe(200);
     }
     expect((await post('networks/create', { Name: 'shop', IPAM: { Config: [{ Subnet: subnet }] } })).status).toBe(201);
-    const { code, stderr } = await place.run('start');
+    const { code, stderr } = await place.spawn('start');
     expect(code, stderr).toBe(0);
     expect(stderr).toContain('its network, its port forwarder, the containers of node-1, node-2, node-3');
     expect(stderr).toContain(`another network has ${subnet} now: the nodes get addresses in 10.`);
@@ -271,10 +271,10 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
   it('keeps running if the engine keeps its containers (live-restore)', async () => {
     await engine.enableLiveRestore();
     const host = ['sh', '-c', 'stat -c %Y /run/devcluster/pid.json'];
-    const before = await place.run('exec', 'node-1', '--', ...host);
+    const before = await place.spawn('exec', 'node-1', '--', ...host);
     await engine.stop();
     await engine.start();
     await observed.statusUntil(({ state }) => state === 'running');
-    expect((await place.run('exec', 'node-1', '--', ...host)).stdout).toBe(before.stdout);
+    expect((await place.spawn('exec', 'node-1', '--', ...host)).stdout).toBe(before.stdout);
   });
 });

@@ -14,6 +14,6 @@ it.skipIf(none)('runs production definitions unchanged, and their apps reach eac
   });
   await runProductionExample(workplace);
   const request = `http.get('http://marathon-lb.marathon.mesos/all', { headers: { host: 'library.example.com' } }, (r) => r.pipe(process.stdout))`;
-  const callFromTask = async () => (await workplace.run('exec', '/library/store', '--', 'node', '-e', request)).stdout;
+  const callFromTask = async () => (await workplace.spawn('exec', '/library/store', '--', 'node', '-e', request)).stdout;
   await expect.poll(callFromTask, { interval: 500 }).toBe('web > api > store');
 });

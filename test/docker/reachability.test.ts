@@ -184,14 +184,14 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     const network = { fixedPorts, dockerNetworks: namedNetworks(), aliases };
     const config = { platform: 'dcos', loadBalancer: true, ports: { console: await freePort() }, network };
     await writeFile(join(place.folder, 'devcluster.yml'), JSON.stringify(config));
-    await place.json('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples');
+    await place.spawn('up', '--runtime', 'docker', '--engine', 'embedded', '--nodes', '2', '--no-samples', '--json').json();
     const node = await place.inspect('node-1');
     image = node.Config.Image;
     agent = node.NetworkSettings.Networks[`devcluster-${place.cluster}`]!.IPAddress;
     const file = join(place.folder, 'reach.json');
     await writeFile(file, JSON.stringify(definitions()));
-    await place.json('deploy', file);
-    for (const app of await place.query<App[]>('apps')) apps.set(app.id.replace('/reach/', ''), app);
+    await place.spawn('deploy', file, '--json').json();
+    for (const app of await place.run('apps', '--json').json<App[]>()) apps.set(app.id.replace('/reach/', ''), app);
     const client = (await containerOf(`devcluster.cluster=${place.cluster}`, taskOf('client').id)).id;
     const services = [
       ...withAgentService.map(agentService),
@@ -323,7 +323,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     });
 
     test("serves this machine at the nodes' loopback addresses, but no foreign host name", async () => {
-      const { endpoints } = await place.query<{ endpoints: { marathon: string } }>('status');
+      const { endpoints } = await place.run('status', '--json').json<{ endpoints: { marathon: string } }>();
       const url = `http://${new URL(endpoints.marathon).hostname}:${servicePort('bridge')}`;
       expect(String((await httpCall(url)).body)).toBe('bridge');
       expect((await httpCall(url, { headers: { Host: 'foreign.test' } })).status).toBe(503);
@@ -336,11 +336,11 @@ describe.skipIf(none)('in a cluster in Docker', () => {
   });
 
   test('its output is shown, and commands run beside it', async () => {
-    const { stdout } = await place.run('logs', 'app:/reach/bridge');
+    const { stdout } = await place.spawn('logs', 'app:/reach/bridge');
     expect(stdout).toContain('listening');
     const { id } = taskOf('pod');
-    expect((await place.run('logs', `task:${id}`)).stdout).toContain('listening');
-    const { stdout: shown } = await place.run('exec', `task:${id}`, '--', 'sh', '-c', 'cat /box/side; pwd');
+    expect((await place.spawn('logs', `task:${id}`)).stdout).toContain('listening');
+    const { stdout: shown } = await place.spawn('exec', `task:${id}`, '--', 'sh', '-c', 'cat /box/side; pwd');
     expect(shown).toBe('side\n/mnt/mesos/sandbox\n');
   });
 
@@ -349,8 +349,8 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     const broken = { ...podContainer('broken', 'true'), image: { kind: 'DOCKER', id: 'localhost:1/no/such' } };
     const pod = { id: 'pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
     await writeFile(file, JSON.stringify({ id: '/lost', pods: [pod] }));
-    const { code, stderr } = await place.run('deploy', file);
+    const { code, stderr } = await place.spawn('deploy', file);
     expect([code, stderr]).toEqual([7, expect.stringMatching(/\/lost\/pair: broken .*localhost:1\/no\/such/)]);
-    await place.run('remove', '/lost');
+    await place.spawn('remove', '/lost');
   });
 });

@@ -88,7 +88,7 @@ describe.skipIf(none)('real agents on one engine', () => {
       join(place.folder, 'devcluster.yml'),
       JSON.stringify({ nodes: 2, samples: false, components, images: { dockerCli: testImages.dockerCli } }),
     );
-    addresses = (await place.json<Status>('up')).nodes.map(({ address }) => address);
+    addresses = (await place.spawn('up', '--json').json<Status>()).nodes.map(({ address }) => address);
     const { Config } = await docker.getContainer(agent(1)).inspect();
     const [, begin] = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '') ?? [];
     ports = Array.from({ length: 8 }, (_, i) => Number(begin) + i);
@@ -113,7 +113,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     expect(mount).toMatchObject({ Type: 'volume', RW: false });
     const volume = await docker.getVolume(mount?.Name ?? '').inspect();
     expect(volume.Labels).toMatchObject({ 'devcluster.cluster': place.cluster });
-    const { images } = await place.query<{ images: { component: string; reference: string }[] }>('images', 'list');
+    const { images } = await place.run('images', 'list', '--json').json<{ images: { component: string; reference: string }[] }>();
     expect(images.at(-1)).toMatchObject({ component: 'docker-cli', reference: testImages.dockerCli, here: true });
   });
 
@@ -208,7 +208,7 @@ describe.skipIf(none)('real agents on one engine', () => {
   });
 
   it('keep forwarding ports while the process of their agent restarts', async () => {
-    await place.json('restart', 'node-1/mesos-agent');
+    await place.spawn('restart', 'node-1/mesos-agent', '--json').json();
     expect(await fromNode(2, `http://${addresses[0]}:${ports[2]}/`)).toEqual(['bridge']);
   });
 
@@ -237,7 +237,7 @@ describe.skipIf(none)('real agents on one engine', () => {
   });
 
   it('leave nothing behind after down', async () => {
-    await place.json('down');
+    await place.spawn('down', '--json').json();
     const filters = { label: [`devcluster.cluster=${place.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);

@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type Component, components, componentTable } from '../../src/protocols/components.ts';
 import { httpCall } from '../../src/support/http-client.ts';
-import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
+import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import type { Result } from '../integration/shell.ts';
 import { skipped } from '../support/skipped.ts';
 import { nodeImage } from './cluster.ts';
 import { layersOf } from './images/build.ts';
@@ -112,14 +113,14 @@ describe.skipIf(none)('a cluster of real programs', () => {
     docker.getContainer(`devcluster-${place.cluster}-${node}-${component}`);
   const servicesOf = (status: Status, component: Component) =>
     status.nodes.flatMap(({ services }) => services.filter((service) => service.component === component));
-  const app = (id: string) => slowly(async () => (await place.query<App[]>('apps')).find((each) => each.id === id));
+  const app = (id: string) => slowly(async () => (await place.run('apps', '--json').json<App[]>()).find((each) => each.id === id));
   const deploy = async (id: string) => {
     const definition = { id, cmd: 'echo begins; exec sleep 3600', instances: 3, cpus: 0.1, mem: 32 };
     await writeFile(
       join(place.folder, `${id.slice(1)}.json`),
       JSON.stringify({ ...definition, constraints: [['node', 'UNIQUE']] }),
     );
-    return place.json<{ deployments: { state: string }[] }>('deploy', `${id.slice(1)}.json`);
+    return place.spawn('deploy', `${id.slice(1)}.json`, '--json').json<{ deployments: { state: string }[] }>();
   };
 
   beforeAll(async () => {
@@ -141,7 +142,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       };
     }
     await configure();
-    made = await place.run('up', '--json', '--verbose');
+    made = await place.spawn('up', '--json', '--verbose');
     expect(made.code, made.stdout + made.stderr).toBe(0);
     // Some four hundred megabytes go into the registry and out again before that.
   }, 600_000);
@@ -159,7 +160,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it('runs from the pulled images, which are pinned, and has leaders', async () => {
-    const status = await place.query<Status>('status');
+    const status = await place.run('status', '--json').json<Status>();
     const engine = components.every((each) => isReal(each) || componentTable[each].own) ? 'mesos' : 'mixed';
     expect(status).toMatchObject({ state: 'running', engine, mesos: { agents: 3 } });
     for (const component of components) {
@@ -177,10 +178,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     // An image that was built on this machine has no digest to be pinned by.
     const lock = await readFile(join(place.folder, 'devcluster.lock'), 'utf8').catch(() => '{"images":{}}');
     const { images: pinned } = JSON.parse(lock);
-    const listed = await place.query<{ images: { reference: string; digest: string; pinned: string }[] }>(
-      'images',
-      'list',
-    );
+    const listed = await place.run('images', 'list', '--json').json<{ images: { reference: string; digest: string; pinned: string }[] }>();
     for (const { reference, digest } of listed.images) expect(pinned[reference] ?? digest).toBe(digest);
     if (!given)
       expect(Object.keys(pinned).sort()).toEqual([...new Set(components.flatMap((c) => references[c] ?? []))].sort());
@@ -221,7 +219,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     const ofContainer = async () =>
       realMesos ? (await container('node-2', 'mesos-agent').inspect()).State.Pid : undefined;
     const pid = await ofContainer();
-    await place.json('restart', 'node-2/mesos-agent');
+    await place.spawn('restart', 'node-2/mesos-agent', '--json').json();
     expect(await ofContainer()).toBe(pid);
     const after = await app('/steady');
     expect(after?.tasks.map(({ id }) => id).sort()).toEqual(before?.tasks.map(({ id }) => id).sort());
@@ -230,20 +228,20 @@ describe.skipIf(none)('a cluster of real programs', () => {
 
   it("keeps a stopped agent and its tasks down until 'up' starts it again", async () => {
     await deploy('/patient');
-    await place.json('stop', 'node-3/mesos-agent');
+    await place.spawn('stop', 'node-3/mesos-agent', '--json').json();
     const agents = async () => {
-      const status = await place.query<Status>('status');
+      const status = await place.run('status', '--json').json<Status>();
       return servicesOf(status, 'mesos-agent').map(({ ready }) => ready);
     };
     expect(await agents()).toEqual([true, true, false]);
     const before = (await app('/patient'))?.tasks.map(({ id }) => id).sort();
-    await place.json('up');
+    await place.spawn('up', '--json').json();
     expect(await agents()).toEqual([true, true, true]);
     expect((await app('/patient'))?.tasks.map(({ id }) => id).sort()).toEqual(before);
   });
 
   it.skipIf(withoutMesos)('elects another leader when one ends, and restarts the program', async () => {
-    const before = await place.query<Status>('status');
+    const before = await place.run('status', '--json').json<Status>();
     const leader = before.nodes.find(({ services }) =>
       services.some((s) => s.component === 'mesos-master' && s.leader),
     );
@@ -253,7 +251,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     await kill.start({ Detach: true });
     await slowly(async () => {
       expect((await container(leader!.name, 'mesos-master').inspect()).State.StartedAt).not.toBe(startedAt);
-      const after = await place.query<Status>('status');
+      const after = await place.run('status', '--json').json<Status>();
       expect(after).toMatchObject({ state: 'running', mesos: { agents: 3 } });
       const masters = servicesOf(after, 'mesos-master');
       expect(masters.map(({ ready }) => ready)).toEqual([true, true, true]);
@@ -279,7 +277,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
       healthChecks: [{ protocol: 'MESOS_TCP', portIndex: 0, intervalSeconds: 1, gracePeriodSeconds: 60 }],
     };
     await writeFile(join(place.folder, 'boxed.json'), JSON.stringify(definition));
-    await place.json('deploy', 'boxed.json');
+    await place.spawn('deploy', 'boxed.json', '--json').json();
     const boxed = await app('/boxed');
     expect(boxed?.tasks).toHaveLength(2);
     for (const { host, ports } of boxed?.tasks ?? [])
@@ -289,10 +287,10 @@ describe.skipIf(none)('a cluster of real programs', () => {
           expect(reply.body.toString()).toBe('from perl');
         });
     await slowly(async () => {
-      const { answers } = await place.json<{ answers: unknown[] }>('dns', 'boxed.marathon.mesos');
+      const { answers } = await place.spawn('dns', 'boxed.marathon.mesos', '--json').json<{ answers: unknown[] }>();
       expect(answers).toHaveLength(2);
     });
-    await place.json('remove', '/boxed');
+    await place.spawn('remove', '/boxed', '--json').json();
   });
 
   it.skipIf(withoutMesos)("keeps a Docker app's persistent volume when its task restarts", async () => {
@@ -315,20 +313,20 @@ describe.skipIf(none)('a cluster of real programs', () => {
       upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
     };
     await writeFile(join(place.folder, 'stateful.json'), JSON.stringify(definition));
-    const logs = async () => (await place.run('logs', '/data/stateful')).stdout;
-    await place.json('deploy', 'stateful.json');
+    const logs = async () => (await place.spawn('logs', '/data/stateful')).stdout;
+    await place.spawn('deploy', 'stateful.json', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 1 1'));
-    await place.json('restart-app', '/data/stateful');
+    await place.spawn('restart-app', '/data/stateful', '--json').json();
     await slowly(async () => expect(await logs()).toContain('starts: 2 2'));
-    await place.json('remove', '/data/stateful');
+    await place.spawn('remove', '/data/stateful', '--json').json();
   });
 
   it.skipIf(withoutGiven)("changes a group with subgroups, and removes apps that aren't listed any more", async () => {
     const app = (id: string, more = {}) => ({ id, cmd: 'exec sleep 3600', cpus: 0.1, mem: 32, ...more });
     const deployTree = async (groups: object[]) => {
       await writeFile(join(place.folder, 'tree.json'), JSON.stringify({ id: '/tree', groups }));
-      await place.json('deploy', 'tree.json');
-      const apps = await place.json<(App & { instances: number })[]>('apps');
+      await place.spawn('deploy', 'tree.json', '--json').json();
+      const apps = await place.spawn('apps', '--json').json<(App & { instances: number })[]>();
       return apps.filter(({ id }) => id.startsWith('/tree/')).map(({ id, instances }) => `${id} ${instances}`);
     };
     await deployTree([
@@ -337,11 +335,11 @@ describe.skipIf(none)('a cluster of real programs', () => {
     ]);
     const apps = await deployTree([{ id: 'a', apps: [app('one', { instances: 2 }), app('four')] }]);
     expect(apps.sort()).toEqual(['/tree/a/four 1', '/tree/a/one 2']);
-    await place.json('remove', '/tree');
+    await place.spawn('remove', '/tree', '--json').json();
   });
 
   it.skipIf(withoutStandIns)("connects Docker tasks of a real agent to the cluster's network", async () => {
-    const status = await place.query<Status>('status');
+    const status = await place.run('status', '--json').json<Status>();
     const node = status.nodes[0]!;
     const agent = container(node.name, 'mesos-agent');
     const { Config } = await agent.inspect();
@@ -395,8 +393,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
     const upgrade = references.upgrade ?? {};
     await deploy('/kept');
     await configure(upgrade);
-    await place.json('up');
-    const status = await place.query<Status>('status');
+    await place.spawn('up', '--json').json();
+    const status = await place.run('status', '--json').json<Status>();
     for (const [component, image] of Object.entries(upgrade))
       expect(servicesOf(status, component as Component).map((service) => service.image)).toEqual(
         servicesOf(status, component as Component).map(() => image),
@@ -405,7 +403,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   });
 
   it('leaves nothing behind', async () => {
-    await place.json('down');
+    await place.spawn('down', '--json').json();
     const filters = { label: [`devcluster.cluster=${place.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);
@@ -428,7 +426,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
           },
         }),
       );
-      const { code, stdout } = await other.run('up', '--json');
+      const { code, stdout } = await other.spawn('up', '--json');
       const { error } = JSON.parse(stdout);
       expect({ code, error: error.code }).toEqual({ code: 3, error: 'NO_DOCKER_CLI' });
       expect(error.message).toContain('Failed to get docker version');
@@ -446,7 +444,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
     'mixes with embedded servers, and waits for a Marathon that starts slowly and starts again when it ends',
     async () => {
       const other = await createWorkplace({ env: { DEVCLUSTER_RUNTIME: 'docker' } });
-      let up: ReturnType<Workplace['start']> | undefined;
+      let up: ReturnType<Workplace['spawn']> | undefined;
       try {
         const mesos = { engine: 'mesos', image: references['mesos-agent']! };
         const env = { HOLD_UNTIL: '/tmp/go', JAVA_OPTS: '-Xmx256m' };
@@ -463,7 +461,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
             },
           }),
         );
-        up = other.start(['up', '--json', '--verbose']);
+        up = other.spawn('up', '--json', '--verbose');
         let said = '';
         up.child.stderr?.on('data', (chunk) => {
           said += chunk;
@@ -505,7 +503,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
         await run('kill -9 -1');
         await slowly(async () => {
           expect((await program.inspect()).State.StartedAt).not.toBe(State.StartedAt);
-          expect(await other.query<Status>('status')).toMatchObject({ state: 'running' });
+          expect(await other.run('status', '--json').json<Status>()).toMatchObject({ state: 'running' });
         });
       } finally {
         up?.child.kill('SIGINT');
@@ -523,7 +521,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
         join(other.folder, 'devcluster.yml'),
         JSON.stringify({ nodes: 1, samples: false, components: { zookeeper: { engine: 'mesos', image } } }),
       );
-      const { code, stdout } = await other.run('up', '--pull', 'never', '--json');
+      const { code, stdout } = await other.spawn('up', '--pull', 'never', '--json');
       expect({ code, error: JSON.parse(stdout).error }).toMatchObject({
         code: 3,
         error: { code: 'IMAGES_MISSING', details: { missing: [image] } },

@@ -27,7 +27,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
     place = await createDockerWorkplace();
     observed = observe(place);
     await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${zookeeper}`);
-    made = await place.json<StatusDocument>('up', '--no-samples', '--pull', 'never');
+    made = await place.spawn('up', '--no-samples', '--pull', 'never', '--json').json<StatusDocument>();
   });
 
   afterAll(async () => {
@@ -49,24 +49,24 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('recovers after a node was killed and started', async () => {
-    await place.run('node', 'kill', 'node-2');
+    await place.spawn('node', 'kill', 'node-2');
     expect(stateOf(await observed.status(), 'node-2')).toBe('failed');
-    const { code, stderr } = await place.run('start', 'node-2');
+    const { code, stderr } = await place.spawn('start', 'node-2');
     expect(code, stderr).toBe(0);
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('recovers a disconnected node with all of its programs', async () => {
-    await place.run('node', 'partition', 'node-3');
+    await place.spawn('node', 'partition', 'node-3');
     expect(stateOf(await observed.status(), 'node-3')).toBe('partitioned');
-    await place.run('node', 'heal', 'node-3');
+    await place.spawn('node', 'heal', 'node-3');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('is degraded while programs have lost their network, and up repairs it', async () => {
     await place.act('node-1', 'restart?t=1');
     expect(stateOf(await observed.status(), 'node-1')).toBe('failed');
-    const { code, stdout, stderr } = await place.run('up', '--no-samples', '--pull', 'never');
+    const { code, stdout, stderr } = await place.spawn('up', '--no-samples', '--pull', 'never');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain('(repaired)');
     await observed.statusUntil(({ state }) => state === 'running');
@@ -78,7 +78,7 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
       if (Labels?.['devcluster.kind'] === 'holder') (State as Inspected['State']).StartedAt = '2101-01-01T00:00:00Z';
     });
     try {
-      const { stdout } = await place.start(['status', '--json'], { DOCKER_HOST: `unix://${api.socketPath}` }).ended;
+      const { stdout } = await place.with({ env: { DOCKER_HOST: `unix://${api.socketPath}` } }).spawn('status', '--json');
       const { nodes } = JSON.parse(stdout) as Status;
       expect(nodes.map(({ state }) => state)).toEqual(['running', 'running', 'running']);
     } finally {
@@ -87,19 +87,19 @@ describe.skipIf(none)('a cluster in Docker with the real ZooKeeper under embedde
   });
 
   it('stops and starts only ZooKeeper', async () => {
-    await place.run('stop', 'node-1/zookeeper');
+    await place.spawn('stop', 'node-1/zookeeper');
     const stopped = serviceOf(await observed.status(), 'node-1', 'zookeeper');
     expect(stopped).toMatchObject({ state: 'stopped', ready: false });
-    expect((await place.run('start', 'node-1/zookeeper')).code).toBe(0);
+    expect((await place.spawn('start', 'node-1/zookeeper')).code).toBe(0);
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('keeps its data when it is stopped and started', async () => {
     const file = join(place.folder, 'app.json');
     await writeFile(file, JSON.stringify({ id: '/kept', cmd: 'sleep 1000', cpus: 0.1, mem: 32 }));
-    expect((await place.run('deploy', file)).code).toBe(0);
-    await place.run('stop');
-    expect((await place.run('start')).code).toBe(0);
+    expect((await place.spawn('deploy', file)).code).toBe(0);
+    await place.spawn('stop');
+    expect((await place.spawn('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id)).toEqual(['/kept']);
   });
 });
@@ -110,7 +110,7 @@ describe.skipIf(none)('a program whose container ends at once', () => {
     try {
       const wrong = `components: { zookeeper: { engine: mesos, image: '${testImages.zookeeper}', env: { ZOO_TICK_TIME: never } } }\n`;
       await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\nnodes: 1\n${wrong}`);
-      const { code, stdout } = await place.run('up', '--no-samples', '--pull', 'never', '--json');
+      const { code, stdout } = await place.spawn('up', '--no-samples', '--pull', 'never', '--json');
       const { error } = JSON.parse(stdout) as { error: { code: string; message: string } };
       expect([code, error.code]).toEqual([3, 'CONFIG_REJECTED']);
       expect(error.message).toMatch(/\/zookeeper keeps exiting[\s\S]*never/);

@@ -23,7 +23,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   beforeAll(async () => {
     place = await createDockerWorkplace();
     observed = observe(place);
-    made = await place.json<StatusDocument>('up', '--no-samples');
+    made = await place.spawn('up', '--no-samples', '--json').json<StatusDocument>();
   });
 
   afterAll(async () => {
@@ -44,7 +44,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
 
   it('changes nothing at a second up', async () => {
     const before = await place.inspect('node-1');
-    expect((await place.run('up', '--no-samples')).stdout).toContain('nothing had to be changed');
+    expect((await place.spawn('up', '--no-samples')).stdout).toContain('nothing had to be changed');
     expect((await place.inspect('node-1')).State).toEqual(before.State);
   });
 
@@ -70,7 +70,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it("has a console, which reaches services that the laptop can't", async () => {
-    const { url } = await place.json<{ url: string }>('open');
+    const { url } = await place.spawn('open', '--json').json<{ url: string }>();
     const look = async () => ((await (await fetch(`${url}/api/cluster`)).json()) as ConsoleCluster).nodes;
     const states = async () => (await look()).flatMap(({ services }) => services.map(({ state }) => state));
     await expect.poll(states).toEqual(Array(18).fill('running'));
@@ -87,16 +87,9 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('runs commands on a node, with its environment, and returns their exit code', async () => {
-    const { stdout } = await place.run(
-      'exec',
-      'node-2',
-      '--',
-      'sh',
-      '-c',
-      'echo $DEVCLUSTER_NODE $MESOS_AGENT_URL; hostname',
-    );
+    const { stdout } = await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MESOS_AGENT_URL; hostname');
     expect(stdout).toBe(`node-2 http://${made.nodes[1]!.address}:5051\nnode-2\n`);
-    expect((await place.run('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
+    expect((await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 7')).code).toBe(7);
   });
 
   it('finds its names in the cluster by Mesos-DNS', async () => {
@@ -107,10 +100,10 @@ describe.skipIf(none)('a cluster in Docker', () => {
   });
 
   it('shows logs of nodes and of one service', async () => {
-    const all = (await place.run('logs', 'node-1')).stdout;
+    const all = (await place.spawn('logs', 'node-1')).stdout;
     expect(all).toContain('node-1/zookeeper ');
     expect(all).toContain('node-1 ');
-    const lines = (await place.run('logs', 'node-1/mesos-agent', '--tail', '2')).stdout.trim().split('\n');
+    const lines = (await place.spawn('logs', 'node-1/mesos-agent', '--tail', '2')).stdout.trim().split('\n');
     expect(lines).toHaveLength(2);
     for (const line of lines) expect(line).toMatch(/^node-1\/mesos-agent \d{4}-\d\d-\d\dT/);
   });
@@ -133,20 +126,13 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const tasks = await webTasks();
     expect(tasks).toHaveLength(3);
     for (const { host, ports } of tasks) expect(await get(`http://${host}:${ports[0]}/`)).toBe('here');
-    const inside = await place.run(
-      'exec',
-      'app:/web',
-      '--',
-      'sh',
-      '-c',
-      'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"',
-    );
+    const inside = await place.spawn('exec', 'app:/web', '--', 'sh', '-c', 'curl -s $HOST:$PORT0; echo " $MARATHON_APP_ID"');
     expect(inside.stdout).toBe('here /web\n');
   });
 
   it('runs commands in a task as its user, with its environment', async () => {
     await deploy(place, { id: '/users', cmd: 'sleep 1000', user: 'nobody', cpus: 0.1, mem: 32 });
-    const inside = await place.run('exec', '/users', '--', 'sh', '-c', 'id -un; echo $MARATHON_APP_ID');
+    const inside = await place.spawn('exec', '/users', '--', 'sh', '-c', 'id -un; echo $MARATHON_APP_ID');
     expect(inside.stdout).toBe('nobody\n/users\n');
 
     // An agent does the same for operators, by its own API.
@@ -166,19 +152,19 @@ describe.skipIf(none)('a cluster in Docker', () => {
     });
     const said = [...(await session.text()).matchAll(/"data":"([^"]*)"/g)].map(([, data = '']) => atob(data));
     expect(said.join('')).toBe('nobody\n/users\n');
-    await place.json('remove', '/users');
+    await place.spawn('remove', '/users', '--json').json();
   });
 
   it('is degraded while a node is down, and recovers when it is started', async () => {
-    await place.run('node', 'kill', 'node-2');
+    await place.spawn('node', 'kill', 'node-2');
     expect(nodeOf(await observed.status(), 'node-2').state).toBe('failed');
-    expect((await place.run('start', 'node-2')).code).toBe(0);
+    expect((await place.spawn('start', 'node-2')).code).toBe(0);
     await whole();
     await healthyAgain();
   });
 
   it('stops and starts a single service, and only copies the status file of nodes with a silent one', async () => {
-    await place.run('stop', 'node-1/mesos-dns');
+    await place.spawn('stop', 'node-1/mesos-dns');
     const copies: string[] = [];
     const note = (message: unknown) => {
       const { path } = (message as { request: ClientRequest }).request;
@@ -191,24 +177,24 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const unready = found.nodes.filter(({ services }) => services.some(({ ready }) => !ready));
     expect(copies).not.toEqual([]);
     expect(copies.length).toBeLessThanOrEqual(unready.length);
-    expect((await place.run('start', 'node-1/mesos-dns')).code).toBe(0);
+    expect((await place.spawn('start', 'node-1/mesos-dns')).code).toBe(0);
     await observed.statusUntil((found) => serviceOf(found, 'node-1', 'mesos-dns')?.ready === true);
   });
 
   it('recovers from a paused node', async () => {
-    await place.run('node', 'pause', 'node-3');
+    await place.spawn('node', 'pause', 'node-3');
     expect((await place.inspect('node-3')).State.Status).toBe('paused');
     expect(nodeOf(await observed.status(), 'node-3').state).toBe('paused');
-    await place.run('node', 'resume', 'node-3');
+    await place.spawn('node', 'resume', 'node-3');
     await whole();
   });
 
   it('recovers from a disconnected node, which gets its address and its ports back', async () => {
     const before = await place.inspect('node-1');
-    await place.run('node', 'partition', 'node-1');
+    await place.spawn('node', 'partition', 'node-1');
     expect((await place.inspect('node-1')).NetworkSettings.Networks).toEqual({});
     expect(nodeOf(await observed.status(), 'node-1').state).toBe('partitioned');
-    await place.run('node', 'heal', 'node-1');
+    await place.spawn('node', 'heal', 'node-1');
     const after = await place.inspect('node-1');
     expect(after.NetworkSettings.Networks[`devcluster-${place.cluster}`]?.IPAddress).toBe(made.nodes[0]!.address);
     expect(after.State).toEqual(before.State);
@@ -217,17 +203,17 @@ describe.skipIf(none)('a cluster in Docker', () => {
 
   it('starts a node that was stopped while disconnected', async () => {
     for (const command of [['node', 'partition'], ['stop'], ['start']])
-      expect((await place.run(...command, 'node-1')).code).toBe(0);
+      expect((await place.spawn(...command, 'node-1')).code).toBe(0);
     await whole();
   });
 
   it('is repaired by up after an interrupted restart, whatever that was doing', async () => {
     for (const ms of [300, 1500]) {
-      const { child, ended } = place.start(['restart']);
+      const { child, ended } = place.spawn('restart');
       await new Promise((resolve) => setTimeout(resolve, ms));
       child.kill('SIGINT');
       expect((await ended).code).toBe(130);
-      expect(await place.run('up', '--no-samples')).toMatchObject({ code: 0 });
+      expect(await place.spawn('up', '--no-samples')).toMatchObject({ code: 0 });
     }
     await whole();
   });
@@ -236,7 +222,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
     const { Id } = await place.inspect('node-3');
     await testEngine.call('DELETE', `/containers/${Id}?force=1`);
     expect(nodeOf(await observed.status(), 'node-3').state).toBe('failed');
-    const { code, stdout, stderr } = await place.run('up', '--no-samples');
+    const { code, stdout, stderr } = await place.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain('(repaired)');
     await whole();
@@ -244,16 +230,16 @@ describe.skipIf(none)('a cluster in Docker', () => {
 
   it('keeps its apps when all of its containers were stopped, as by a reboot', async () => {
     await Promise.all(nodes.map((name) => place.act(name, 'stop?t=10')));
-    expect((await place.run('up', '--no-samples')).code).toBe(0);
+    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
     await healthyAgain();
   });
 
   it('keeps its apps when it is stopped and started', async () => {
-    expect((await place.run('stop')).code).toBe(0);
+    expect((await place.spawn('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
     const restart = async () => (await place.inspect('node-1')).HostConfig.RestartPolicy.Name;
     expect(await restart(), 'with the engine').toBe('no');
-    expect((await place.run('start')).code).toBe(0);
+    expect((await place.spawn('start')).code).toBe(0);
     expect(await restart()).toBe('always');
     await healthyAgain();
   });
@@ -261,7 +247,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
   it("isn't affected by up and down for another cluster with the same name", async () => {
     const other = await createDockerWorkplace({ DEVCLUSTER_NAME: place.cluster });
     try {
-      const { code, stdout } = await other.run('up', '--no-samples', '--json');
+      const { code, stdout } = await other.spawn('up', '--no-samples', '--json');
       expect([code, JSON.parse(stdout).error.code]).toEqual([6, 'NAME_IN_USE']);
     } finally {
       await other.close();
@@ -293,7 +279,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   const refused = async (config: string, env: Record<string, string> = {}) => {
     await writeFile(join(place.folder, 'devcluster.yml'), `version: 1\n${config}`);
-    const { ended } = place.start(['up', '--no-samples', '--json'], env);
+    const { ended } = place.with({ env }).spawn('up', '--no-samples', '--json');
     const { code, stdout } = await ended;
     const { error } = JSON.parse(stdout) as { error: { code: string; message: string; hint: string } };
     expect(await place.remains()).toEqual([]);
@@ -349,7 +335,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   it('leaves nothing behind when it is interrupted', async () => {
     await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\n');
-    const { child, ended } = place.start(['up', '--no-samples']);
+    const { child, ended } = place.spawn('up', '--no-samples');
     await vi.waitUntil(async () => (await place.remains()).length > 3, { timeout: 60_000, interval: 20 });
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
@@ -357,17 +343,16 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
   });
 
   it('is created once by two simultaneous commands', async () => {
-    const both = await Promise.all([1, 2].map(() => place.run('up', '--nodes', '1', '--no-samples')));
+    const both = await Promise.all([1, 2].map(() => place.spawn('up', '--nodes', '1', '--no-samples')));
     expect(both.map(({ code }) => code).sort()).toEqual([0, 6]);
   });
 
   it("is removed by prune if its record was lost, unlike another user's", async () => {
     await rm(join(place.stateHome, 'devcluster'), { recursive: true });
-    const elsewhere = await place.start(['prune', '--yes', '--json'], { XDG_STATE_HOME: join(place.folder, 'other') })
-      .ended;
+    const elsewhere = await place.with({ env: { XDG_STATE_HOME: join(place.folder, 'other') } }).spawn('prune', '--yes', '--json');
     expect(JSON.parse(elsewhere.stdout)).toEqual({ removed: [], failed: [] });
     expect(await place.remains()).not.toEqual([]);
-    const { code, stderr } = await place.run('prune');
+    const { code, stderr } = await place.spawn('prune');
     expect(code).toBe(2);
     expect(stderr).toContain(
       `${place.cluster}: its record is gone, but not 2 running containers, 1 network, 2 volumes`,
@@ -379,7 +364,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     };
     const { json } = await testEngine.call<{ Id: string }>('POST', '/containers/create', guest);
     await testEngine.call('POST', `/containers/${json.Id}/start`);
-    expect(await place.json('prune', '--yes')).toEqual({ removed: [place.cluster], failed: [] });
+    expect(await place.spawn('prune', '--yes', '--json').json()).toEqual({ removed: [place.cluster], failed: [] });
     expect(await place.remains()).toEqual([]);
     expect((await testEngine.call('DELETE', `/containers/${json.Id}?force=1`)).status, 'a guest in its network').toBe(
       204,
@@ -390,7 +375,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 async function deploy(place: DockerWorkplace, app: object): Promise<void> {
   const file = join(place.folder, 'app.json');
   await writeFile(file, JSON.stringify(app));
-  const { code, stdout, stderr } = await place.run('deploy', file);
+  const { code, stdout, stderr } = await place.spawn('deploy', file);
   expect(code, stdout + stderr).toBe(0);
 }
 

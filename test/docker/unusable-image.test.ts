@@ -4,7 +4,8 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Check } from '../../src/cluster/doctor/check.ts';
-import { bin, type Result } from '../integration/devcluster.ts';
+import { bin } from '../integration/devcluster.ts';
+import type { Result } from '../integration/shell.ts';
 import { pretendNode } from '../support/other-node.ts';
 import { skipped } from '../support/skipped.ts';
 import { createDockerWorkplace, type DockerWorkplace, nodeImage } from './cluster.ts';
@@ -25,7 +26,7 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
   let place: DockerWorkplace;
   let otherNode: Record<string, string>;
 
-  const run = (args: string[], env = {}) => place.start(args, { ...otherNode, ...env }).ended;
+  const run = (args: string[], env = {}) => place.with({ env: { ...otherNode, ...env } }).spawn(...args);
   async function up(env = {}): Promise<Result> {
     const result = await run(['up', '--no-samples'], env);
     expect(result.code, result.stderr).toBe(0);
@@ -47,7 +48,7 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
     working = await nodeImage(place);
     await testEngine.call('POST', `/images/${working}/tag?repo=node&tag=${major}-slim`);
   });
-  afterEach(() => place.json('down'));
+  afterEach(() => place.spawn('down', '--json').json());
   afterAll(async () => {
     await place?.close();
     for (const name of [...made].reverse()) await testEngine.call('DELETE', `/images/${name}`);
@@ -63,7 +64,7 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
       title: expect.stringContaining(problem),
       hint: expect.stringContaining(base),
     });
-    expect(await finding(await place.run('doctor', '--json'))).toMatchObject({ state: 'ok' });
+    expect(await finding(await place.spawn('doctor', '--json'))).toMatchObject({ state: 'ok' });
   });
 
   it("is replaced by Node.js' own image if Docker was asked for", async () => {
@@ -75,16 +76,16 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
 
   it('leaves an existing cluster its runtime and its image, also with kept data and after an update', async () => {
     const auto = { DEVCLUSTER_RUNTIME: 'auto' };
-    expect((await place.start(['up', '--no-samples'], auto).ended).code).toBe(0);
+    expect((await place.with({ env: auto }).spawn('up', '--no-samples')).code).toBe(0);
     const { Id } = await place.inspect('node-1');
     expect((await up(auto)).stderr).toContain('the cluster keeps its last working one');
     expect(await place.inspect('node-1')).toMatchObject({ Id });
 
-    await place.json('down', '--keep-data');
+    await place.spawn('down', '--keep-data', '--json').json();
     await up(auto);
     expect(await image()).toBe(working);
 
-    await place.json('down', '--keep-data');
+    await place.spawn('down', '--keep-data', '--json').json();
     const updated = join(place.folder, 'updated');
     await mkdir(updated);
     for (const part of ['bin', 'dist', 'templates', 'package.json'])

@@ -15,7 +15,6 @@ import { createNetwork } from '../../src/support/network.ts';
 import { until } from '../support/eventually.ts';
 import { skipped } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 
 /** Users of the machine who don't own the cluster. */
 const nobody = 65534;
@@ -51,7 +50,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     beforeAll(async () => {
       place = await createWorkplace();
       await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\n');
-      await callJson(place, 'up');
+      await place.run('up', '--json').json();
       const record = await readTextIfExists(join(place.stateHome, 'devcluster', place.cluster, 'cluster.json'));
       const [node] = (fromStoredNames(JSON.parse(record ?? '')) as PlannedRecord).plan.nodes;
       address = node!.site.address;
@@ -61,7 +60,7 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
     });
     afterAll(() => place.close());
 
-    const apps = async () => (await callJson<{ id: string }[]>(place, 'apps')).map(({ id }) => id);
+    const apps = async () => (await place.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id);
 
     it('serves its owner on all ports, and nobody else on any', async () => {
       expect((await runAs(0, askPorts, address, ...ports)).split('\n').filter(Boolean).sort()).toEqual(
@@ -104,23 +103,23 @@ describe.skipIf(skipped(isRoot, 'a cluster among other users', 'it needs root'))
         }),
       );
       await writeFile(join(place.folder, '.env'), 'ONE=the-secret\n');
-      await callJson(place, 'secret', 'import', '.env');
-      await callJson(place, 'deploy', 'app.json');
+      await place.run('secret', 'import', '.env', '--json').json();
+      await place.run('deploy', 'app.json', '--json').json();
       const { stdout: said } = await until(
-        () => place.run('logs', 'app:/asks', '--no-color'),
+        () => place.spawn('logs', 'app:/asks', '--no-color'),
         ({ stdout }) => stdout.includes('answer'),
       );
       expect(said).toContain(String(nobody));
       expect(said).toContain('the-secret');
       expect(said).toContain('answer 200');
       expect(await runAs(nobody, ask)).toBe('no answer\n');
-      const inside = await place.run('exec', '/asks', '--', 'sh', '-c', 'id -u; echo $MARATHON_APP_ID');
+      const inside = await place.spawn('exec', '/asks', '--', 'sh', '-c', 'id -u; echo $MARATHON_APP_ID');
       expect(inside.stdout).toBe(`${nobody}\n/asks\n`);
     });
 
     it('serves everybody once it is shared', async () => {
       await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\nnetwork: { share: true }\n');
-      const { stdout } = await call(place, 'up');
+      const { stdout } = await place.run('up');
       expect(stdout).toContain('Everybody who reaches its ports may use this cluster');
       expect(await runAs(somebody, askPorts, address, ...ports)).not.toBe('');
     });
@@ -135,8 +134,8 @@ describe('a cluster that requires credentials', () => {
   beforeAll(async () => {
     place = await createWorkplace();
     await writeFile(join(place.folder, 'devcluster.yml'), 'nodes: 3\nsamples: false\nnetwork: { credentials: true }\n');
-    await place.json('up');
-    env = await place.json<Record<string, string>>('env');
+    await place.spawn('up', '--json').json();
+    env = await place.spawn('env', '--json').json<Record<string, string>>();
   });
   afterAll(() => place.close());
 
@@ -179,30 +178,28 @@ describe('a cluster that requires credentials', () => {
       join(place.folder, 'app.json'),
       '{"id":"/a","cmd":"echo out; exec sleep 1000","cpus":0.01,"mem":8}',
     );
-    await place.json('deploy', 'app.json');
-    await vi.waitFor(async () => expect((await place.run('logs', 'app:/a')).stdout).toContain('out'), {
+    await place.spawn('deploy', 'app.json', '--json').json();
+    await vi.waitFor(async () => expect((await place.spawn('logs', 'app:/a')).stdout).toContain('out'), {
       timeout: 30_000,
     });
-    const { stdout, stderr } = await place.run('status');
+    const { stdout, stderr } = await place.spawn('status');
     expect(stdout).toContain('Clients need a user and a password');
     expect(stdout + stderr).not.toContain(new URL(env.MARATHON_URL ?? '').password);
   });
 
   it('sends nothing to a program that listens in place of a stopped node', async () => {
-    const { nodes } = await place.json<{ nodes: { name: string; services: { component: string; url?: string }[] }[] }>(
-      'status',
-    );
+    const { nodes } = await place.spawn('status', '--json').json<{ nodes: { name: string; services: { component: string; url?: string }[] }[] }>();
     // The one that commands ask first.
     const [{ name, services }] = nodes as [(typeof nodes)[0]];
     const { hostname, port } = new URL(services.find(({ component }) => component === 'marathon')?.url ?? '');
-    await place.json('node', 'kill', name);
+    await place.spawn('node', 'kill', name, '--json').json();
     const heard: string[] = [];
     const impostor = createServer((socket) => {
       socket.on('error', () => {}).once('data', (data) => heard.push(String(data)));
     }).listen(Number(port), hostname);
     onTestFinished(() => void impostor.close());
     await once(impostor, 'listening');
-    expect(await place.json('apps')).toMatchObject([{ id: '/a' }]);
+    expect(await place.spawn('apps', '--json').json()).toMatchObject([{ id: '/a' }]);
     expect(heard).toEqual([]);
   });
 });

@@ -15,8 +15,8 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no an
     let place: Workplace;
     beforeAll(async () => {
       place = await createWorkplace();
-      await place.json('up', '--nodes', '1', '--no-samples');
-      await place.json('generate', 'inventory', '--output', 'inventory.yml');
+      await place.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
+      await place.spawn('generate', 'inventory', '--output', 'inventory.yml', '--json').json();
     });
     afterAll(() => place.close());
 
@@ -41,7 +41,7 @@ describe.skipIf(skipped(isThere, 'the playbook of docs/apps.md', 'there is no an
     it('deploys an app, and rolls back one that does not get healthy', async () => {
       const { code, output } = await deploy(200);
       expect(code, output).toBe(0);
-      const changes = async () => (await place.json<{ changes: unknown[] }>('diff', 'marathon.json')).changes;
+      const changes = async () => (await place.spawn('diff', 'marathon.json', '--json').json<{ changes: unknown[] }>()).changes;
       expect(await changes()).toMatchObject([{ id: '/shop/web', change: 'none' }]);
       const failed = await deploy(500, 2);
       expect(failed.output).toContain('/shop/web did not get healthy');

@@ -6,7 +6,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 
 interface AppDocument {
   id: string;
@@ -19,12 +18,12 @@ interface AppDocument {
 }
 
 let place: Workplace;
-const app = async (id: string) => (await place.query<AppDocument[]>('apps')).find((candidate) => candidate.id === id);
+const app = async (id: string) => (await place.run('apps', '--json').json<AppDocument[]>()).find((candidate) => candidate.id === id);
 const definition = (name: string, content: unknown) => writeFile(join(place.folder, name), JSON.stringify(content));
 
 beforeAll(async () => {
   place = await createWorkplace();
-  await callJson(place, 'up', '--nodes', '1', '--no-samples');
+  await place.run('up', '--nodes', '1', '--no-samples', '--json').json();
 });
 afterAll(() => place.close());
 
@@ -32,16 +31,16 @@ describe('a crash that nobody saw', () => {
   it('is in `events --since` and among the restarts in `apps`', async () => {
     const cmd = `cd ${place.folder}; test -e crashed && exec sleep 1000; touch crashed; echo out of luck; exit 3`;
     await definition('once.json', { id: '/once', cmd, cpus: 0.1, mem: 16, backoffSeconds: 0 });
-    await callJson(place, 'deploy', 'once.json');
-    expect((await call(place, 'apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
-    const { stdout } = await place.run('events', '--since', '1h', '--app', 'once');
+    await place.run('deploy', 'once.json', '--json').json();
+    expect((await place.run('apps')).stdout).toMatch(/\/once +1\/1 .* 1 \(exited with 3, \d+ \w+ ago\)/);
+    const { stdout } = await place.spawn('events', '--since', '1h', '--app', 'once');
     expect(stdout).toMatch(/^.* \/once deployment: done\n.* \/once exited with 3: `out of luck`\n$/);
 
-    const { child, ended } = place.start(['events', '--since', '1h', '--app', 'once', '-f', '--json']);
+    const { child, ended } = place.spawn('events', '--since', '1h', '--app', 'once', '-f', '--json');
     let followed = '';
     child.stdout?.on('data', (text) => (followed += text));
     await expect.poll(() => followed).toContain('"exitCode":3');
-    await callJson(place, 'remove', '/once');
+    await place.run('remove', '/once', '--json').json();
     await expect.poll(() => followed).toContain('"type":"removal"');
     child.kill('SIGINT');
     await ended;
@@ -61,11 +60,7 @@ describe("an app's life", () => {
       mem: 32,
       healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1, gracePeriodSeconds: 10 }],
     });
-    const { deployments } = await callJson<{ deployments: { state: string; apps: string[] }[] }>(
-      place,
-      'deploy',
-      'my-app.json',
-    );
+    const { deployments } = await place.run('deploy', 'my-app.json', '--json').json<{ deployments: { state: string; apps: string[] }[] }>();
     expect(deployments).toMatchObject([{ state: 'success', apps: ['/my-app'] }]);
     const first = await app('/my-app');
     expect(first).toMatchObject({ instances: 1, tasksRunning: 1, tasksHealthy: 1 });
@@ -75,21 +70,21 @@ describe("an app's life", () => {
     };
     expect(await word()).toBe('first');
 
-    await callJson(place, 'scale', '/my-app', '3');
+    await place.run('scale', '/my-app', '3', '--json').json();
     expect(await app('/my-app')).toMatchObject({ instances: 3, tasksRunning: 3 });
 
-    await callJson(place, 'update', 'my-app', '--set', 'env.WORD=second');
+    await place.run('update', 'my-app', '--set', 'env.WORD=second', '--json').json();
     expect(await word()).toBe('second');
 
-    await callJson(place, 'rollback', '/my-app', '--to', first!.version);
+    await place.run('rollback', '/my-app', '--to', first!.version, '--json').json();
     expect(await word()).toBe('first');
     expect((await app('/my-app'))?.instances).toBe(1);
 
     const before = (await app('/my-app'))!.tasks[0]!.id;
-    await callJson(place, 'restart-app', '/my-app');
+    await place.run('restart-app', '/my-app', '--json').json();
     expect((await app('/my-app'))!.tasks[0]!.id).not.toBe(before);
 
-    await callJson(place, 'remove', '/my-app');
+    await place.run('remove', '/my-app', '--json').json();
     expect(await app('/my-app')).toBeUndefined();
   });
 
@@ -106,26 +101,26 @@ describe("an app's life", () => {
       scaling: { kind: 'fixed', instances: 2 },
     };
     await definition('duo.json', { ...pod, id: '/duo/pair' });
-    await callJson(place, 'deploy', 'duo.json');
+    await place.run('deploy', 'duo.json', '--json').json();
     const listed = await app('/duo/pair');
     expect(listed).toMatchObject({ pod: true, instances: 2, tasksRunning: 4, deployments: [] });
     expect(listed!.tasks.map(({ id, ports }) => [/\.([ab])\.1$/.exec(id)?.[1], ports.length])).toEqual(
       [...'abab'].map((name) => [name, 1]),
     );
-    expect((await call(place, 'apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
+    expect((await place.run('apps')).stdout).toMatch(/^\/duo\/pair +2\/2 .* pod$/m);
     const instances = async () => (await app('/duo/pair'))!.tasks.map(({ id }) => id);
     const before = await instances();
-    expect((await call(place, 'deploy', 'duo.json')).stdout).toContain('nothing to change');
+    expect((await place.run('deploy', 'duo.json')).stdout).toContain('nothing to change');
     expect(await instances()).toEqual(before);
     await definition('duo.json', { ...pod, id: '/duo/pair', environment: { WORD: 'changed' } });
-    expect((await call(place, 'diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
-    await callJson(place, 'deploy', 'duo.json');
-    await callJson(place, 'scale', '/duo/pair', '1');
+    expect((await place.run('diff', 'duo.json')).stdout).toMatch(/~ \/duo\/pair changes\n.*environment.*changed/);
+    await place.run('deploy', 'duo.json', '--json').json();
+    await place.run('scale', '/duo/pair', '1', '--json').json();
     const [first] = await instances();
-    await callJson(place, 'restart-app', '/duo/pair');
+    await place.run('restart-app', '/duo/pair', '--json').json();
     expect(await instances()).not.toContain(first);
-    expect((await place.run('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
-    await callJson(place, 'remove', '/duo/pair');
+    expect((await place.spawn('exec', '/duo/pair', '--', 'sh', '-c', 'echo $WORD')).stdout).toBe('changed\n');
+    await place.run('remove', '/duo/pair', '--json').json();
     expect(await app('/duo/pair')).toBeUndefined();
   });
 
@@ -136,8 +131,8 @@ describe("an app's life", () => {
       cpus: 0.1,
       mem: 16,
     });
-    await callJson(place, 'deploy', 'talker.json');
-    const { ended, child } = place.start(['logs', 'app:/talker', '-f']);
+    await place.run('deploy', 'talker.json', '--json').json();
+    const { ended, child } = place.spawn('logs', 'app:/talker', '-f');
     let seen = '';
     await new Promise<void>((resolve) => {
       child.stdout?.on('data', (chunk) => {
@@ -148,7 +143,7 @@ describe("an app's life", () => {
     child.kill('SIGINT');
     await ended;
     expect(seen).toContain('to-stdout');
-    await callJson(place, 'remove', '/talker');
+    await place.run('remove', '/talker', '--json').json();
   });
 });
 
@@ -164,7 +159,7 @@ describe('a folder of production definitions', () => {
       definition('till.yml', {
         patches: [{ app: '/till/api', set: { 'env.WORD': word }, remove: ['constraints[rack]'] }],
       });
-    const run = (...args: string[]) => call(place, ...args, '--config', 'till.yml');
+    const run = (...args: string[]) => place.run(...args, '--config', 'till.yml');
 
     await patch('local-word');
     expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/store\ndeployed: /till/api\n');
@@ -173,7 +168,7 @@ describe('a folder of production definitions', () => {
     expect((await run('deploy', 'till')).stdout).toBe('deployed: /till/api\nunchanged: /till/store\n');
     expect((await run('diff', 'till/store.json')).stderr).not.toContain('matches');
 
-    const { MARATHON_URL: url = '' } = await callJson<Record<string, string>>(place, 'env');
+    const { MARATHON_URL: url = '' } = await place.run('env', '--json').json<Record<string, string>>();
     const { stdout: onTarget } = await run('diff', 'till', '--target', url);
     expect(onTarget).toMatch(/- env.*edited-word/);
     expect(onTarget).toMatch(/\+ constraints.*production/);
@@ -181,7 +176,7 @@ describe('a folder of production definitions', () => {
     const manifests = await run('generate', 'kubernetes', join(place.folder, 'till/api.json'));
     expect(manifests.stdout).toContain('api:1');
     expect(manifests.stdout).not.toContain('WORD');
-    await callJson(place, 'remove', '/till');
+    await place.run('remove', '/till', '--json').json();
   });
 });
 
@@ -211,20 +206,20 @@ describe('the catalog', () => {
       join(place.folder, 'greeter', 'README.md'),
       '---\nsummary: greets\nurl: http://{{host}}:80/\noptions: { word: hello, mem: 32 }\n---\n',
     );
-    const added = await place.json<Added>('catalog', 'add', './greeter', '--set', 'word=moin');
+    const added = await place.spawn('catalog', 'add', './greeter', '--set', 'word=moin', '--json').json<Added>();
     expect(added.id).toBe('/catalog/greeter');
     expect(await textAt(added.urls.here)).toBe('moin');
-    expect(await textAt((await callJson<Added>(place, 'catalog', 'add', './greeter')).urls.here)).toBe('moin');
-    expect((await callJson<{ GREETER_URL: string }>(place, 'env')).GREETER_URL).toBe(added.urls.here);
-    const listed = await callJson<{ name: string; added: Added[] }[]>(place, 'catalog');
+    expect(await textAt((await place.run('catalog', 'add', './greeter', '--json').json<Added>()).urls.here)).toBe('moin');
+    expect((await place.run('env', '--json').json<{ GREETER_URL: string }>()).GREETER_URL).toBe(added.urls.here);
+    const listed = await place.run('catalog', '--json').json<{ name: string; added: Added[] }[]>();
     expect(listed.find(({ name }) => name === 'greeter')?.added).toMatchObject([{ id: '/catalog/greeter' }]);
-    expect((await place.run('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
+    expect((await place.spawn('catalog')).stdout).toMatch(/^greeter .*runs http:/m);
 
-    const unasked = await call(place, 'catalog', 'remove', 'greeter');
+    const unasked = await place.run('catalog', 'remove', 'greeter');
     expect([unasked.code, unasked.stderr]).toEqual([2, expect.stringContaining('move its data to the trash')]);
-    await callJson(place, 'catalog', 'remove', 'greeter', '--yes');
+    await place.run('catalog', 'remove', 'greeter', '--yes', '--json').json();
     expect(await app('/catalog/greeter')).toBeUndefined();
-    expect((await call(place, 'catalog', 'remove', 'greeter')).code).toBe(5);
+    expect((await place.run('catalog', 'remove', 'greeter')).code).toBe(5);
   });
 
   it('is changed by one command after the other', async () => {
@@ -237,25 +232,25 @@ describe('the catalog', () => {
       mem: 32,
       taskKillGracePeriodSeconds: 60,
     });
-    expect((await call(place, 'catalog', 'add', './slow')).code).toBe(0);
-    const removal = place.start(['catalog', 'remove', 'slow']);
+    expect((await place.run('catalog', 'add', './slow')).code).toBe(0);
+    const removal = place.spawn('catalog', 'remove', 'slow');
     await until(
       () => app('/catalog/slow'),
       (slow) => slow === undefined || slow.deployments.length > 0,
     );
-    const addition = place.start(['catalog', 'add', './slow']);
+    const addition = place.spawn('catalog', 'add', './slow');
     const [words] = await once(addition.child.stderr!, 'data');
     expect(String(words)).toMatch(/slow: waits for another command \(.*catalog remove, pid \d+\)/);
     await writeFile(mayEnd, '');
     expect((await removal.ended).code).toBe(0);
     expect((await addition.ended).code).toBe(0);
-    expect((await call(place, 'catalog', 'remove', 'slow')).code).toBe(0);
+    expect((await place.run('catalog', 'remove', 'slow')).code).toBe(0);
   });
 
   it("leaves nothing behind for an entry that can't run", async () => {
     await mkdir(join(place.folder, 'giant'));
     await definition('giant/marathon.json', { id: 'x', cmd: 'sleep 1000', mem: 999_999 });
-    const result = await call(place, 'catalog', 'add', './giant');
+    const result = await place.run('catalog', 'add', './giant');
     expect([result.code, result.stderr]).toEqual([7, expect.stringContaining('needs 999999 MB of memory')]);
     expect(await app('/catalog/giant')).toBeUndefined();
   });
@@ -264,7 +259,7 @@ describe('the catalog', () => {
 describe('what cannot run', () => {
   it('a definition that fails Marathon’s validation is refused with the paths', async () => {
     await definition('bad.json', { id: '/bad', cmd: 'sleep 1', instances: -1 });
-    const result = await call(place, 'deploy', 'bad.json');
+    const result = await place.run('deploy', 'bad.json');
     expect(result.code).toBe(2);
     expect(result.stderr).toContain('/instances: ');
     expect(await app('/bad')).toBeUndefined();
@@ -272,7 +267,7 @@ describe('what cannot run', () => {
 
   it("a file that isn't JSON is refused with the line of the error", async () => {
     await writeFile(join(place.folder, 'broken.json'), '{\n "id": "/x",,\n}');
-    const result = await call(place, 'deploy', 'broken.json', '--json');
+    const result = await place.run('deploy', 'broken.json', '--json');
     expect(result.code).toBe(2);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NOT_A_DEFINITION',
@@ -282,7 +277,7 @@ describe('what cannot run', () => {
 
   it('a Docker-image app is refused at once with an alternative', async () => {
     await definition('image.json', { id: '/image', container: { type: 'DOCKER', docker: { image: 'nginx:1' } } });
-    const result = await call(place, 'deploy', 'image.json', '--json');
+    const result = await place.run('deploy', 'image.json', '--json');
     expect(result.code).toBe(3);
     expect(JSON.parse(result.stdout).error).toMatchObject({
       code: 'NO_CONTAINERS',
@@ -296,8 +291,8 @@ describe('what cannot run', () => {
       ['remove', '/none'],
       ['rollback', '/none'],
     ])
-      expect((await call(place, ...args)).code, args.join(' ')).toBe(5);
-    expect((await place.run('logs', 'app:/none')).code).toBe(5);
+      expect((await place.run(...args)).code, args.join(' ')).toBe(5);
+    expect((await place.spawn('logs', 'app:/none')).code).toBe(5);
   });
 });
 
@@ -328,21 +323,21 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     git('commit', '-qm', 'one');
     // With this variable of git's own tests, no second user is needed.
     const env = { GIT_TEST_ASSUME_DIFFERENT_OWNER: '1', GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
-    const deploy = () => place.start(['deploy', file, '-q'], env).ended;
+    const deploy = () => place.with({ env }).spawn('deploy', file, '-q');
     await deploy();
     const before = await taskOf('/owned');
     expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringContaining('safe.directory') });
     expect(await taskOf('/owned')).not.toBe(before);
-    await callJson(place, 'remove', '/owned', '--yes');
+    await place.run('remove', '/owned', '--yes', '--json').json();
   });
 
   it('stays outside git, with a warning that -q does not hide', async () => {
     const file = await writeApp('unversioned');
-    await callJson(place, 'deploy', file);
+    await place.run('deploy', file, '--json').json();
     const before = await taskOf('/unversioned');
-    const { stderr } = await call(place, 'deploy', file, '-q');
+    const { stderr } = await place.run('deploy', file, '-q');
     expect(stderr).toMatch(/^warning: If you changed files.*restart-app \/unversioned/);
     expect(await taskOf('/unversioned')).toBe(before);
-    await callJson(place, 'remove', '/unversioned', '--yes');
+    await place.run('remove', '/unversioned', '--yes', '--json').json();
   });
 });

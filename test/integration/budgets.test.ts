@@ -6,7 +6,6 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 
 describe('a cluster with budgets', () => {
   let place: Workplace;
@@ -26,14 +25,14 @@ describe('a cluster with budgets', () => {
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
     };
     await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
-    await callJson(place, 'up');
-    await callJson(place, 'deploy', 'app.json');
+    await place.run('up', '--json').json();
+    await place.run('deploy', 'app.json', '--json').json();
   });
   afterAll(() => place.close());
 
   it('keeps the newest output, and logs says that older output was dropped', async () => {
     const { stdout } = await until(
-      () => place.run('logs', '/data/noisy'),
+      () => place.spawn('logs', '/data/noisy'),
       ({ stdout }) => stdout.includes('dropped') && stdout.endsWith(' 1400000\n'),
     );
     expect(stdout).toMatch(/^data_noisy\.\w+ +devcluster: older output was dropped \([\d.]+ MB of stdout\)/);
@@ -41,25 +40,25 @@ describe('a cluster with budgets', () => {
   });
 
   it('loses ended sandboxes by prune, but only with consent, and never a volume', async () => {
-    expect((await place.run('job', 'run', '--', 'touch', 'ended')).code).toBe(0);
-    const listed = await call(place, 'prune', '--json');
+    expect((await place.spawn('job', 'run', '--', 'touch', 'ended')).code).toBe(0);
+    const listed = await place.run('prune', '--json');
     expect([listed.code, JSON.parse(listed.stdout)]).toEqual([0, { removed: [], failed: [] }]);
-    expect((await call(place, 'prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
+    expect((await place.run('prune')).stderr).toMatch(/1 sandbox of an ended task.*\n.*prune --yes/);
     expect(await files('ended')).toHaveLength(1);
 
     const sandboxes = [{ name: place.cluster, count: 1, failures: [] }];
-    expect(await callJson(place, 'prune', '--yes')).toMatchObject({ removed: [], failed: [], sandboxes });
+    expect(await place.run('prune', '--yes', '--json').json()).toMatchObject({ removed: [], failed: [], sandboxes });
     expect([await files('ended'), await files('running')]).toEqual([[], [expect.any(String)]]);
 
-    await place.json('down', '--keep-data');
-    expect((await call(place, 'prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
+    await place.spawn('down', '--keep-data', '--json').json();
+    expect((await place.run('prune', '--yes')).stdout).toMatch(/^Removed \d+ sandbox/);
     expect(await files('running')).toEqual([]);
     const [treasure = ''] = await files('treasure');
     expect(await readFile(treasure, 'utf8')).toBe('kept\n');
   });
 
   describe('`job run`', () => {
-    beforeAll(() => callJson(place, 'up'));
+    beforeAll(() => place.run('up', '--json').json());
     const pipeline = (job: string, reader: string) => {
       const script = `{ "$0" "$1" job run -q -- sh -c "$2"; echo "exit $?" >&2; } | { ${reader}; }`;
       const options = { cwd: place.folder, env: place.environment };

@@ -16,7 +16,7 @@ async function writeProgram(path: string, text: string): Promise<void> {
 it('`onboard` uses the configuration that is named, and writes no other', async () => {
   place = await createWorkplace();
   await writeFile(join(place.folder, 'other.yml'), 'version: 1\nnodes: 1\nsamples: false\n');
-  const { code, stderr } = await place.run('onboard', '--config', 'other.yml');
+  const { code, stderr } = await place.spawn('onboard', '--config', 'other.yml');
   expect([code, stderr]).toEqual([0, expect.stringContaining('other.yml already exists.')]);
   expect(existsSync(join(place.folder, 'devcluster.yml'))).toBe(false);
 });
@@ -42,7 +42,7 @@ it.skipIf(
   await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nnodes: 1\ncatalog: [postgres, opensearch]\n');
   const query = 'psql "$POSTGRES_URL" -Atqc "create table t as select 42; select * from t"';
   const env = { PATH: `${join(place.folder, 'bin')}:${process.env.PATH}` };
-  const { code, stdout, stderr } = await place.start(['run', '--', 'sh', '-c', query], env).ended;
+  const { code, stdout, stderr } = await place.with({ env }).spawn('run', '--', 'sh', '-c', query);
   expect([code, stdout], stderr).toEqual([0, '42\n']);
   expect(place.leftovers()).toEqual([]);
 });

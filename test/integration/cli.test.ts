@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { identify } from '../../src/support/process.ts';
-import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import type { Result } from './shell.ts';
 
 let place: Workplace;
 beforeAll(async () => {
@@ -22,26 +22,26 @@ function failure({ stdout }: Result): Failure['error'] {
   return (JSON.parse(stdout) as Failure).error;
 }
 
-const withVariables = (env: Record<string, string>) => ({ ...place, environment: { ...place.environment, ...env } });
+const withVariables = (env: Record<string, string>) => place.with({ env });
 
 describe('before there is a cluster', () => {
   it('the version is printed, as text and as JSON', async () => {
-    const { stdout } = await place.run('version');
+    const { stdout } = await place.spawn('version');
     expect(stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
-    expect((await place.run('--version')).stdout).toBe(stdout);
-    expect(await place.json('version')).toMatchObject({ version: stdout.trim() });
-    expect(await place.json('-v', 'version')).toMatchObject({ version: stdout.trim() });
+    expect((await place.spawn('--version')).stdout).toBe(stdout);
+    expect(await place.spawn('version', '--json').json()).toMatchObject({ version: stdout.trim() });
+    expect(await place.spawn('-v', 'version', '--json').json()).toMatchObject({ version: stdout.trim() });
   });
 
   it('help goes to stdout', async () => {
-    const { code, stdout, stderr } = await place.run('help');
+    const { code, stdout, stderr } = await place.spawn('help');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(/Usage: .*devcluster.* <command>/);
-    expect((await place.run('up', '--help')).stdout).toContain('--keep-failed');
+    expect((await place.spawn('up', '--help')).stdout).toContain('--keep-failed');
   });
 
   it("hints can be copied, while users' text and what is generated stay as they are", async () => {
-    const run = (...args: string[]) => place.run('-c', 'shop', ...args);
+    const run = (...args: string[]) => place.spawn('-c', 'shop', ...args);
     const value = 'Run `devcluster up` as a devcluster job';
     const file = join(place.folder, 'quoting.json');
     await writeFile(
@@ -53,7 +53,7 @@ describe('before there is a cluster', () => {
     const { stderr } = await run('generate', 'kubernetes', file);
     expect(stderr).toContain(`{ ${value}`);
     expect(stderr).toContain(`\`${bin} -c shop deploy\` takes`);
-    expect(failure(await place.run('delete', '--json')).hint).toBe(
+    expect(failure(await place.spawn('delete', '--json')).hint).toBe(
       `Here that is \`${bin} down\` (the cluster) or \`${bin} remove\`.`,
     );
     expect((await run('catalog', 'show', 'postgres')).stdout).toContain(`eval "$(${bin} -c shop env)"`);
@@ -62,7 +62,7 @@ describe('before there is a cluster', () => {
   });
 
   it('commands that run at once in one process each repeat their own -c in hints', async () => {
-    const results = await Promise.all([call(place, '-c', 'one', 'apps'), call(place, '-c', 'two', 'apps')]);
+    const results = await Promise.all([place.run('-c', 'one', 'apps'), place.run('-c', 'two', 'apps')]);
     expect(results[0].stderr).toContain('`devcluster -c one up`');
     expect(results[1].stderr).toContain('`devcluster -c two up`');
   });
@@ -73,22 +73,22 @@ describe('before there is a cluster', () => {
     ['a cluster that does not exist', 'bash -c ls', '-c'],
     ['an invalid cluster name', 'bash -c A_B', '-c'],
   ])('suggests -- when the command of exec is read as %s', async (_, command, option) => {
-    const { stderr } = await place.run('exec', '/web', ...command.split(' '));
+    const { stderr } = await place.spawn('exec', '/web', ...command.split(' '));
     expect(stderr).toContain(`${option} was read as an option of devcluster`);
     expect(stderr).toContain(`${bin} exec /web -- ${command}`);
   });
 
   it('wrong usage has exit code 2 and a suggestion', async () => {
-    const result = await place.run('upp', '--json');
+    const result = await place.spawn('upp', '--json');
     expect(result.code).toBe(2);
     expect(failure(result)).toMatchObject({ code: 'USAGE', hint: 'Did you mean up?' });
-    expect((await place.run('up', '--nodse', '3')).stderr).toContain('Did you mean --nodes?');
-    expect((await place.run('-c', 'Bad_Name', 'status')).code).toBe(2);
-    expect((await place.run('-c', 'other', 'apps')).stderr).toMatch(/devcluster\.js'? -c other up/);
+    expect((await place.spawn('up', '--nodse', '3')).stderr).toContain('Did you mean --nodes?');
+    expect((await place.spawn('-c', 'Bad_Name', 'status')).code).toBe(2);
+    expect((await place.spawn('-c', 'other', 'apps')).stderr).toMatch(/devcluster\.js'? -c other up/);
   });
 
   it('status prints its document and ends with 5', async () => {
-    const { code, stdout } = await place.run('status', '--json');
+    const { code, stdout } = await place.spawn('status', '--json');
     expect(code).toBe(5);
     expect(JSON.parse(stdout)).toEqual({ name: place.cluster, state: 'absent', nodes: [] });
   });
@@ -96,16 +96,16 @@ describe('before there is a cluster', () => {
   it.each([['apps'], ['stop'], ['logs'], ['env'], ['dns', 'leader.mesos'], ['exec', 'node-1', '--', 'true']])(
     '%s reports that there is no cluster',
     async (...args) => {
-      const result = await place.run('--json', ...args);
+      const result = await place.spawn('--json', ...args);
       expect([result.code, failure(result).code]).toEqual([5, 'NO_SUCH_CLUSTER']);
       expect(failure(result).hint).toMatch(/\/bin\/devcluster\.js'? up/);
     },
   );
 
   it('list is empty, and down has nothing to do', async () => {
-    expect(await callJson(place, 'list')).toEqual([]);
-    expect(await callJson(place, 'down')).toEqual({ name: place.cluster, removed: false });
-    expect(await callJson(place, 'down', '--all')).toEqual({ removed: [] });
+    expect(await place.run('list', '--json').json()).toEqual([]);
+    expect(await place.run('down', '--json').json()).toEqual({ name: place.cluster, removed: false });
+    expect(await place.run('down', '--all', '--json').json()).toEqual({ removed: [] });
   });
 
   it("what isn't possible here has exit code 3 and an alternative", async () => {
@@ -115,7 +115,7 @@ describe('before there is a cluster', () => {
     ]) {
       // Nobody answers there, whether this machine has an engine or not.
       const env = { DOCKER_HOST: `unix://${join(place.folder, 'no-engine.sock')}` };
-      const result = await place.start(['up', ...args, '--json'], env).ended;
+      const result = await place.with({ env }).spawn('up', ...args, '--json');
       expect(result.code).toBe(3);
       expect(failure(result).hint).toMatch(/--runtime process|--engine embedded/);
     }
@@ -124,7 +124,7 @@ describe('before there is a cluster', () => {
   it('a wrong configuration reports every mistake with its line, and exit code 2', async () => {
     const file = join(place.folder, 'devcluster.yml');
     await writeFile(file, 'version: 1\nnodez: 3\nruntime: dokcer\n');
-    const result = await call(place, 'up');
+    const result = await place.run('up');
     await rm(file);
     expect(result.code).toBe(2);
     expect(result.stderr).toContain("devcluster.yml:2: nodez: unknown key 'nodez' (did you mean 'nodes'?)");
@@ -134,7 +134,7 @@ describe('before there is a cluster', () => {
   it('a state folder that can not be written has exit code 3', async () => {
     await writeFile(join(place.folder, 'no-folder'), '');
     const env = { XDG_STATE_HOME: join(place.folder, 'no-folder') };
-    const result = await call(withVariables(env), 'up', '--json');
+    const result = await withVariables(env).run('up', '--json');
     expect([result.code, failure(result).code]).toEqual([3, 'STATE_NOT_WRITABLE']);
     expect(failure(result).hint).toContain('XDG_STATE_HOME');
   });
@@ -145,51 +145,51 @@ describe('before there is a cluster', () => {
     const { port } = server.address() as { port: number };
     const file = join(place.folder, 'taken.yml');
     await writeFile(file, `nodes: 1\nports: { marathon: ${port} }\n`);
-    const result = await place.run('up', '--config', 'taken.yml', '--json');
+    const result = await place.spawn('up', '--config', 'taken.yml', '--json');
     server.close();
     expect([result.code, failure(result).code]).toEqual([6, 'PORT_IN_USE']);
     expect(failure(result).message).toContain(`Port ${port} of marathon`);
     expect(failure(result).message).toContain(`(process ${process.pid})`);
     expect(place.leftovers()).toEqual([]);
-    expect(await callJson(place, 'list')).toEqual([]);
+    expect(await place.run('list', '--json').json()).toEqual([]);
   });
 
   it('an invalid app in the configuration stops up before anything is started', async () => {
     await writeFile(join(place.folder, 'broken.json'), '{"id":');
     await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\napps: [broken.json]\n');
-    const result = await call(place, 'up', '--config', 'apps.yml', '--json');
+    const result = await place.run('up', '--config', 'apps.yml', '--json');
     expect(result.code).toBe(2);
     expect(failure(result).message).toContain('broken.json is not JSON');
-    expect(await callJson(place, 'list')).toEqual([]);
+    expect(await place.run('list', '--json').json()).toEqual([]);
   });
 
   it('doctor checks the machine', async () => {
-    const { healthy, checks } = await place.json<{ healthy: boolean; checks: { name: string }[] }>('doctor');
+    const { healthy, checks } = await place.spawn('doctor', '--json').json<{ healthy: boolean; checks: { name: string }[] }>();
     expect(healthy).toBe(true);
     expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['node', 'state', 'disk', 'docker']));
   });
 
   it('generate config writes a configuration that is accepted, once', async () => {
-    expect((await place.run('generate', 'config', '-o', 'made.yml')).code).toBe(0);
-    const again = await callJson<{ nodes: unknown[] }>(place, 'generate', 'config', '--config', 'made.yml');
+    expect((await place.spawn('generate', 'config', '-o', 'made.yml')).code).toBe(0);
+    const again = await place.run('generate', 'config', '--config', 'made.yml', '--json').json<{ nodes: unknown[] }>();
     expect(again.nodes).toMatchObject([{ ports: 100 }, { ports: 100 }, { ports: 100 }]);
     const yaml = async (runtime: string) =>
-      (await call(withVariables({ DEVCLUSTER_RUNTIME: runtime }), 'generate', 'config')).stdout;
+      (await withVariables({ DEVCLUSTER_RUNTIME: runtime }).run('generate', 'config')).stdout;
     expect(await yaml('process')).toContain('ports: 100');
     // Docker may have a lower default, which the file would override.
     expect(await yaml('auto')).not.toContain('ports: 100');
-    expect((await call(place, 'generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
+    expect((await place.run('generate', 'config', '-o', 'made.yml', '--json')).code).not.toBe(0);
   });
 
   it.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async (shell) => {
-    const { stdout } = await place.run('completion', shell);
+    const { stdout } = await place.spawn('completion', shell);
     for (const command of ['up', 'restart-app', 'doctor']) expect(stdout).toContain(command);
   });
 });
 
 describe('up', () => {
   it('prints results on stdout and progress on stderr', async () => {
-    const { code, stdout, stderr } = await place.run('up', '--no-samples');
+    const { code, stdout, stderr } = await place.spawn('up', '--no-samples');
     expect(code, stderr).toBe(0);
     expect(stdout).toContain(`Cluster '${place.cluster}' is ready`);
     expect(stdout).toContain('Try next:');
@@ -200,7 +200,7 @@ describe('up', () => {
   });
 
   it('a second one changes nothing, and prints the status with --json', async () => {
-    const status = await callJson<StatusDocument>(place, 'up', '--no-samples');
+    const status = await place.run('up', '--no-samples', '--json').json<StatusDocument>();
     expect(status).toMatchObject({
       name: place.cluster,
       state: 'running',
@@ -219,37 +219,37 @@ describe('up', () => {
       expect(services.map(({ ready }) => ready)).toEqual([true, true, true]);
       expect(services.filter(({ leader }) => leader)).toHaveLength(1);
     }
-    expect(await callJson<StatusDocument>(place, 'status')).toEqual(status);
+    expect(await place.run('status', '--json').json<StatusDocument>()).toEqual(status);
   });
 
   it('with --quiet prints only the result', async () => {
-    const { stderr, stdout } = await place.run('up', '--no-samples', '-q');
+    const { stderr, stdout } = await place.spawn('up', '--no-samples', '-q');
     expect(stderr).toBe('');
     expect(stdout).toContain('nothing had to be changed');
   });
 
   it('with other control nodes is refused, and with more agents adds them', async () => {
-    const refused = await call(place, 'up', '--nodes', '1', '--json');
+    const refused = await place.run('up', '--nodes', '1', '--json');
     expect([refused.code, failure(refused).code]).toEqual([6, 'CLUSTER_DIFFERS']);
-    const grown = await callJson<StatusDocument>(place, 'up', '--nodes', '4', '--no-samples');
+    const grown = await place.run('up', '--nodes', '4', '--no-samples', '--json').json<StatusDocument>();
     expect(grown.nodes).toHaveLength(4);
     expect(grown.nodes[3]?.services.map(({ component }) => component)).toEqual(['mesos-agent', 'mesos-dns']);
     expect(grown.mesos?.agents).toBe(4);
     // The flag still holds for a plain `up`; with another value, the agent is removed.
-    expect((await callJson<StatusDocument>(place, 'up', '--no-samples')).nodes).toHaveLength(4);
-    expect((await callJson<StatusDocument>(place, 'up', '--nodes', '3', '--no-samples')).nodes).toHaveLength(3);
+    expect((await place.run('up', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(4);
+    expect((await place.run('up', '--nodes', '3', '--no-samples', '--json').json<StatusDocument>()).nodes).toHaveLength(3);
   });
 });
 
 describe('a running cluster', () => {
-  beforeAll(() => callJson(place, 'up', '--no-samples'));
+  beforeAll(() => place.run('up', '--no-samples', '--json').json());
 
   it('is listed', async () => {
-    expect(await callJson(place, 'list')).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
+    expect(await place.run('list', '--json').json()).toMatchObject([{ name: place.cluster, state: 'running', nodes: 3 }]);
   });
 
   it('prints its addresses for a shell', async () => {
-    const variables = await callJson<Record<string, string>>(place, 'env');
+    const variables = await place.run('env', '--json').json<Record<string, string>>();
     expect(Object.keys(variables)).toEqual([
       'DEVCLUSTER_NAME',
       'ZK_HOSTS',
@@ -263,30 +263,26 @@ describe('a running cluster', () => {
     expect(variables.MESOS_MASTER).toBe(`zk://${variables.ZK_HOSTS}/mesos`);
     expect((await fetch(`${variables.MARATHON_URL}/v2/info`)).status).toBe(200);
     expect((await fetch(`${variables.MESOS_MASTER_URL}/state-summary`, { redirect: 'manual' })).status).toBe(200);
-    expect((await place.run('env', '--shell', 'sh')).stdout).toContain(
+    expect((await place.spawn('env', '--shell', 'sh')).stdout).toContain(
       `export MARATHON_URL='${variables.MARATHON_URL}'`,
     );
-    expect((await call(place, 'env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
+    expect((await place.run('env', '--shell', 'fish')).stdout).toContain('set -gx ZK_HOSTS');
   });
 
   it('answers DNS queries', async () => {
-    const { rcode, answers } = await callJson<{ rcode: string; answers: { data: string }[] }>(
-      place,
-      'dns',
-      'master.mesos',
-    );
+    const { rcode, answers } = await place.run('dns', 'master.mesos', '--json').json<{ rcode: string; answers: { data: string }[] }>();
     expect(rcode).toBe('NOERROR');
     // Nodes that share an address have one record together.
-    const { nodes } = await callJson<StatusDocument>(place, 'status');
+    const { nodes } = await place.run('status', '--json').json<StatusDocument>();
     const addresses = new Set(nodes.map(({ address }) => address));
     expect(answers.map(({ data }) => data).sort()).toEqual([...addresses].sort());
-    expect((await call(place, 'dns', 'nobody.mesos')).code).toBe(5);
-    expect((await call(place, 'dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
+    expect((await place.run('dns', 'nobody.mesos')).code).toBe(5);
+    expect((await place.run('dns', 'leader.mesos', 'NONSENSE')).code).toBe(2);
   });
 
   it('shows the logs of a service, a node and a component', async () => {
     const lines = async (...args: string[]) =>
-      (await call(place, 'logs', ...args, '--json')).stdout
+      (await place.run('logs', ...args, '--json')).stdout
         .trim()
         .split('\n')
         .map((line) => JSON.parse(line) as { source: string; text: string });
@@ -296,57 +292,57 @@ describe('a running cluster', () => {
     expect(new Set((await lines('zookeeper')).map(({ source }) => source))).toEqual(
       new Set(['node-1/zookeeper', 'node-2/zookeeper', 'node-3/zookeeper']),
     );
-    expect((await call(place, 'logs', 'node-9')).code).toBe(5);
-    expect((await place.run('logs', '--since', 'whenever')).code).toBe(2);
+    expect((await place.run('logs', 'node-9')).code).toBe(5);
+    expect((await place.spawn('logs', '--since', 'whenever')).code).toBe(2);
   });
 
   it('follows logs until Ctrl-C', async () => {
-    const { child, ended } = place.start(['logs', '-f', 'node-1/marathon']);
+    const { child, ended } = place.spawn('logs', '-f', 'node-1/marathon');
     await new Promise<void>((resolve) => child.stdout?.once('data', () => resolve()));
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
   });
 
   it("isn't disturbed by a reader that closes the pipe", async () => {
-    const { child, ended } = place.start(['logs', '-f']);
+    const { child, ended } = place.spawn('logs', '-f');
     await new Promise<void>((resolve) => child.stdout?.once('data', () => resolve()));
     child.stdout?.destroy();
     // Something has to be written once more before the command can notice.
-    const stopped = place.run('restart', 'node-3/mesos-dns');
+    const stopped = place.spawn('restart', 'node-3/mesos-dns');
     const result = await ended;
     expect([result.code, result.stderr]).toEqual([0, '']);
     expect((await stopped).code).toBe(0);
   });
 
   it("runs commands with a node's environment, and returns their exit codes", async () => {
-    const { stdout } = await place.run('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MARATHON_URL');
+    const { stdout } = await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'echo $DEVCLUSTER_NODE $MARATHON_URL');
     expect(stdout).toMatch(/^node-2 http:\/\//);
-    expect((await place.run('exec', 'node-2', '--', 'sh', '-c', 'exit 42')).code).toBe(42);
-    expect(await place.run('exec', 'node-2', '--', 'no-such-program-here')).toMatchObject({
+    expect((await place.spawn('exec', 'node-2', '--', 'sh', '-c', 'exit 42')).code).toBe(42);
+    expect(await place.spawn('exec', 'node-2', '--', 'no-such-program-here')).toMatchObject({
       code: 3,
       stderr: expect.stringContaining("There is no program 'no-such-program-here' on the PATH"),
     });
   });
 
   it('stops and starts single services and nodes', async () => {
-    expect((await call(place, 'stop', 'node-2/marathon')).code).toBe(0);
-    const stopped = await callJson<StatusDocument>(place, 'status');
+    expect((await place.run('stop', 'node-2/marathon')).code).toBe(0);
+    const stopped = await place.run('status', '--json').json<StatusDocument>();
     expect(stopped.state).toBe('degraded');
     const marathon = stopped.nodes[1]?.services.find(({ component }) => component === 'marathon');
     expect(marathon).toMatchObject({ state: 'stopped', ready: false });
-    expect((await callJson<StatusDocument>(place, 'start', 'node-2/marathon')).state).toBe('running');
-    expect((await callJson<StatusDocument>(place, 'stop', 'node-3')).nodes[2]?.state).toBe('stopped');
-    expect((await callJson<StatusDocument>(place, 'start', 'node-3')).nodes[2]?.state).toBe('running');
-    const unknown = await call(place, 'stop', 'node-2/maraton', '--json');
+    expect((await place.run('start', 'node-2/marathon', '--json').json<StatusDocument>()).state).toBe('running');
+    expect((await place.run('stop', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('stopped');
+    expect((await place.run('start', 'node-3', '--json').json<StatusDocument>()).nodes[2]?.state).toBe('running');
+    const unknown = await place.run('stop', 'node-2/maraton', '--json');
     expect([unknown.code, failure(unknown).hint]).toEqual([5, 'Did you mean node-2/marathon?']);
   });
 
   it('is repaired by up after a node was killed', async () => {
-    const { nodes } = await callJson<StatusDocument>(place, 'status');
+    const { nodes } = await place.run('status', '--json').json<StatusDocument>();
     const pid = nodes[0]!.services[0]!.pid!;
     process.kill(pid, 'SIGKILL');
     await expect.poll(() => identify(pid)).toBeUndefined();
-    const repaired = await callJson<StatusDocument>(place, 'up', '--no-samples');
+    const repaired = await place.run('up', '--no-samples', '--json').json<StatusDocument>();
     expect(repaired.state).toBe('running');
   });
 
@@ -354,21 +350,21 @@ describe('a running cluster', () => {
     await writeFile(join(place.folder, 'devcluster.yml'), `name: ${place.cluster}\n`);
     const below = join(place.folder, 'a', 'b');
     await mkdir(below, { recursive: true });
-    const there = { ...withVariables({ DEVCLUSTER_NAME: '' }), folder: below };
-    expect(await callJson(there, 'status')).toMatchObject({ name: place.cluster, state: 'running' });
+    const there = place.with({ folder: below, env: { DEVCLUSTER_NAME: '' } });
+    expect(await there.run('status', '--json').json()).toMatchObject({ name: place.cluster, state: 'running' });
   });
 });
 
 describe('two clusters', () => {
   it('run at the same time, and down --all removes both', async () => {
-    const second = await callJson<StatusDocument>(place, 'up', '-c', 'second', '--nodes', '1', '--no-samples');
+    const second = await place.run('up', '-c', 'second', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     expect(second.state).toBe('running');
-    expect((await callJson<StatusDocument>(place, 'status')).state).toBe('running');
-    expect((await callJson<{ name: string }[]>(place, 'list')).map(({ name }) => name)).toEqual([
+    expect((await place.run('status', '--json').json<StatusDocument>()).state).toBe('running');
+    expect((await place.run('list', '--json').json<{ name: string }[]>()).map(({ name }) => name)).toEqual([
       'second',
       place.cluster,
     ]);
-    const { removed } = await place.json<{ removed: string[] }>('down', '--all');
+    const { removed } = await place.spawn('down', '--all', '--json').json<{ removed: string[] }>();
     expect(removed.sort()).toEqual(['second', place.cluster]);
     expect(place.leftovers()).toEqual([]);
   });
@@ -376,23 +372,23 @@ describe('two clusters', () => {
   it('up deploys the apps of the configuration', async () => {
     await writeFile(join(place.folder, 'sleeper.json'), '{"id":"/sleeper","cmd":"sleep 1000","cpus":0.1,"mem":16}');
     await writeFile(join(place.folder, 'apps.yml'), 'nodes: 1\nsamples: false\napps: [sleeper.json]\n');
-    const status = await callJson<StatusDocument>(place, 'up', '--config', 'apps.yml');
+    const status = await place.run('up', '--config', 'apps.yml', '--json').json<StatusDocument>();
     expect(status).toMatchObject({ state: 'running', mesos: { tasksRunning: 1 }, marathon: { apps: 1 } });
-    expect((await call(place, 'down')).code).toBe(0);
+    expect((await place.run('down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
   });
 
   it('down --keep-data keeps the apps for the next up', async () => {
-    const first = await callJson<StatusDocument>(place, 'up', '--nodes', '1', '--no-samples');
+    const first = await place.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     const app = { id: '/kept', cmd: 'sleep 1000', instances: 0 };
     const headers = { 'content-type': 'application/json' };
     const url = `${first.endpoints!.marathon}/v2/apps`;
     expect((await fetch(url, { method: 'POST', headers, body: JSON.stringify(app) })).status).toBe(201);
-    expect((await call(place, 'down', '--keep-data')).code).toBe(0);
-    expect((await call(place, 'status')).code).toBe(5);
-    const again = await callJson<StatusDocument>(place, 'up', '--nodes', '1', '--no-samples');
+    expect((await place.run('down', '--keep-data')).code).toBe(0);
+    expect((await place.run('status')).code).toBe(5);
+    const again = await place.run('up', '--nodes', '1', '--no-samples', '--json').json<StatusDocument>();
     expect(again.marathon?.apps).toBe(1);
     expect(again.endpoints).toEqual(first.endpoints);
-    expect(await callJson(place, 'down')).toEqual({ name: place.cluster, removed: true });
+    expect(await place.run('down', '--json').json()).toEqual({ name: place.cluster, removed: true });
   });
 });

@@ -10,7 +10,6 @@ import { httpCall, httpJson, httpStream } from '../../src/support/http-client.ts
 import { sleep } from '../../src/support/retry.ts';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 
 let place: Workplace;
 let url: string;
@@ -18,14 +17,14 @@ let url: string;
 beforeAll(async () => {
   place = await createWorkplace();
   await writeFile(join(place.folder, 'devcluster.yml'), 'loadBalancer: true\n');
-  const result = await place.run('up', '--no-samples');
+  const result = await place.spawn('up', '--no-samples');
   expect(result.code, result.stderr).toBe(0);
-  ({ url } = await place.query<{ url: string }>('open'));
+  ({ url } = await place.run('open', '--json').json<{ url: string }>());
 });
 afterAll(() => place.close());
 
 it("browsers get there from Marathon's and the master's old addresses", async () => {
-  const { endpoints } = await place.query<StatusDocument>('status');
+  const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   for (const old of [`${endpoints?.marathon}/ui/`, `${endpoints?.mesos}/`]) {
     const { status, headers } = await httpCall(old, { headers: { Accept: 'text/html' } });
@@ -57,12 +56,12 @@ it('an app has its own host name for browsers, with its page', async () => {
   const program = "require('http').createServer((q, s) => s.end(q.headers.host)).listen(process.env.PORT0)";
   const app = { id: '/shop/web', cmd: `exec node -e "${program}"`, instances: 1, cpus: 0.1, mem: 32 };
   await writeFile(join(place.folder, 'web.json'), JSON.stringify(app));
-  const deployed = await place.run('deploy', 'web.json');
+  const deployed = await place.spawn('deploy', 'web.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const { json } = await httpJson<ConsoleCluster>(`${url}/api/cluster`);
   const host = `web.shop.${json?.appsAt}`;
   expect(host).toMatch(new RegExp(`^web\\.shop\\.${place.cluster}\\.localhost:\\d+$`));
-  const opened = await place.json<{ url: string; named: string }>('open', '/shop/web');
+  const opened = await place.spawn('open', '/shop/web', '--json').json<{ url: string; named: string }>();
   // Each node's console may have another port for apps.
   expect(new URL(opened.named).hostname).toBe(host.split(':')[0]);
   const known = await lookup(host.split(':')[0]!).catch(() => undefined);
@@ -78,9 +77,9 @@ it("apps and open show a virtual host's URL at a load balancer that runs", async
   const labels = { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' };
   const app = { id: '/public', cmd: `exec node -e "${program}"`, cpus: 0.1, mem: 32, labels };
   await writeFile(join(place.folder, 'public.json'), JSON.stringify(app));
-  await callJson(place, 'deploy', 'public.json');
+  await place.run('deploy', 'public.json', '--json').json();
   const expectWorkingUrl = async () => {
-    const opened = await place.query<{ named: string; balancerUrl: string }>('open', '/public');
+    const opened = await place.run('open', '/public', '--json').json<{ named: string; balancerUrl: string }>();
     const { host, hostname, port } = new URL(opened.balancerUrl);
     expect(hostname).toBe(`shop.example.com.${place.cluster}.localhost`);
     expect(new URL(opened.named).hostname).toBe(`public.${place.cluster}.localhost`);
@@ -89,13 +88,13 @@ it("apps and open show a virtual host's URL at a load balancer that runs", async
     return opened.balancerUrl;
   };
   const balancerUrl = await expectWorkingUrl();
-  expect(await place.query('apps')).toContainEqual(expect.objectContaining({ id: '/public', balancerUrl }));
-  expect((await call(place, 'apps')).stdout).toContain(balancerUrl);
-  await callJson(place, 'stop', 'node-1/load-balancer');
+  expect(await place.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/public', balancerUrl }));
+  expect((await place.run('apps')).stdout).toContain(balancerUrl);
+  await place.run('stop', 'node-1/load-balancer', '--json').json();
   try {
     await expectWorkingUrl();
   } finally {
-    await callJson(place, 'start', 'node-1/load-balancer');
+    await place.run('start', 'node-1/load-balancer', '--json').json();
   }
 });
 
@@ -117,7 +116,7 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
   };
   const deploy = async (COLOR: string) => {
     await writeFile(join(place.folder, 'steady.json'), JSON.stringify({ ...app, env: { PROGRAM: program, COLOR } }));
-    const { code, stderr } = await place.run('deploy', 'steady.json');
+    const { code, stderr } = await place.spawn('deploy', 'steady.json');
     expect(code, stderr).toBe(0);
   };
   await deploy('red');
@@ -142,16 +141,16 @@ it('an app answers at its host name during rolling upgrades, and when the leadin
     await ended;
   };
   await visit(deploy('green'));
-  await visit(place.run('node', 'kill', leader?.name ?? ''));
+  await visit(place.spawn('node', 'kill', leader?.name ?? ''));
   // Unlike the end of an instance, the change of the leader and the start of a node last for seconds.
-  await visit(place.run('apps'), 20);
-  await visit(place.run('start'), 20);
+  await visit(place.spawn('apps'), 20);
+  await visit(place.spawn('start'), 20);
   expect([...answers].sort()).toEqual(['200 green', '200 red']);
 });
 
 it('shows another Marathon for as long as the command runs', async () => {
-  const { endpoints } = await place.query<StatusDocument>('status');
-  const { child, ended } = place.start(['open', '--target', endpoints?.marathon ?? '']);
+  const { endpoints } = await place.run('status', '--json').json<StatusDocument>();
+  const { child, ended } = place.spawn('open', '--target', endpoints?.marathon ?? '');
   const [said] = (await once(child.stdout!, 'data')) as [Buffer];
   const own = said.toString().trim();
   expect((await httpJson(`${own}/api/marathon/v2/info`)).json).toMatchObject({ name: 'marathon' });

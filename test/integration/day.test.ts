@@ -9,8 +9,8 @@ import { until } from '../support/eventually.ts';
 import { noFileViews } from '../support/file-views.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal, type Terminal, withoutEscapes } from '../support/terminal.ts';
-import { bin, createWorkplace, type Result, type Workplace } from './devcluster.ts';
-import { call } from './in-process.ts';
+import { bin, createWorkplace, type Workplace } from './devcluster.ts';
+import type { Result } from './shell.ts';
 
 /** The day's secret: it may be known to the app, and be seen nowhere else. */
 const planted = `pl4nted-${process.pid}-jewel`;
@@ -36,7 +36,7 @@ async function note(result: Promise<Result>): Promise<Result> {
 }
 
 /** A command in the project's folder, run in this process. */
-const run = (...args: string[]) => note(call({ ...place, folder: project }, ...args));
+const run = (...args: string[]) => note(place.with({ folder: project }).run(...args));
 
 /** The same as a process in a pipe. */
 const spawned = (...args: string[]) => note(withInput(undefined, args));
@@ -227,7 +227,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
       'big.json',
       JSON.stringify({ id: '/big', cmd: 'exec sleep 999', cpus: 0.1, healthChecks: [neverHealthy] }),
     );
-    const { child, ended } = place.start(['deploy', join(project, 'big.json')]);
+    const { child, ended } = place.spawn('deploy', join(project, 'big.json'));
     const waits = new Promise<void>((resolve) => {
       child.stderr?.on('data', (text) => `${text}`.includes(': running') && resolve());
     });
@@ -269,7 +269,7 @@ describe.skipIf(skipped(missing === undefined, "a developer's day", missing ?? '
     const events = terminal(['events', '--app', '/shop']);
     const status = terminal(['status', '--watch']);
     await status.sees('1 task running');
-    const { child, ended } = place.start(['events', '--json', '--type', 'deployment_success']);
+    const { child, ended } = place.spawn('events', '--json', '--type', 'deployment_success');
     const heard = new Promise<string>((resolve) => child.stdout?.once('data', (chunk) => resolve(String(chunk))));
     // Events before a subscription are lost, so the change is repeated until every listener has got one.
     let over = false;

@@ -1,44 +1,24 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { chown, cp, mkdtemp, rm } from 'node:fs/promises';
-import { constants, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { watchUncaught } from '../support/uncaught.ts';
-import { call, callJson, endCalls } from './in-process.ts';
+import { interruptCommands } from './in-process.ts';
+import { bin, createShell, type Shell } from './shell.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The command as users run it. */
-export const bin = join(packageFolder, 'bin', 'devcluster.js');
+export { bin };
 
-export interface Result {
-  code: number;
-  stdout: string;
-  stderr: string;
-}
-
-export interface Workplace {
-  /** Fresh XDG_STATE_HOME of this workplace. */
+/** A user's own folders and cluster name, so that tests meet neither each other nor a developer's cluster. */
+export interface Workplace extends Shell {
+  /** A fresh XDG_STATE_HOME. */
   stateHome: string;
-  /** Folder to put files in; commands run there. */
+  /** The folder in which commands run, and in which the test can put files. */
   folder: string;
+  /** The name of the cluster that commands act on. */
   cluster: string;
-  run(...args: string[]): Promise<Result>;
-  /** Runs with --json; fails the test with all output when the exit code isn't 0. */
-  json<T = Record<string, never>>(...args: string[]): Promise<T>;
-  /**
-   * Like `json`, for commands that only read. Their code runs in this process, unless the workplace has its own user,
-   * namespace, Node.js or package.
-   */
-  query<T = Record<string, never>>(...args: string[]): Promise<T>;
-  /** Starts a command without waiting for it; `input` is its standard input. */
-  start(
-    args: readonly string[],
-    env?: Record<string, string>,
-    input?: string,
-  ): { child: ChildProcess; ended: Promise<Result> };
   /** The variables that commands see. */
   environment: Readonly<Record<string, string | undefined>>;
   /** Pids of everything that was started below the state folder and still runs. */
@@ -51,7 +31,7 @@ export interface Workplace {
 
 let counter = 0;
 
-/** A user's surroundings of their own, so that tests neither meet each other nor a developer's cluster. */
+/** Most tests get their workspace from the fixture in fixture.ts. Whoever calls this function must `close` the result. */
 export async function createWorkplace(
   options: {
     uid?: number;
@@ -91,60 +71,28 @@ export async function createWorkplace(
   };
   const uncaught = watchUncaught(() => [stateHome]);
   const readLogs = async () => uncaught.add((await options.logs?.(cluster)) ?? '');
-  const start: Workplace['start'] = (args, env = {}, input) => {
-    uncaught.look();
-    const [program, ...before] = [...(options.prefix ?? []), options.node ?? process.execPath];
-    const child = spawn(program!, [...before, options.bin?.() ?? command, ...args], {
-      cwd: folder,
-      env: { ...environment, ...env },
-      stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
-      ...(options.uid === undefined ? {} : { uid: options.uid, gid: options.uid }),
-    });
-    let stdout = '';
-    let stderr = '';
-    child.stdin?.end(input);
-    child.stdout?.on('data', (chunk) => {
-      stdout += chunk;
-    });
-    child.stderr?.on('data', (chunk) => {
-      stderr += chunk;
-    });
-    const ended = once(child, 'close').then(([code, signal]) => ({
-      // The exit code for a command that a signal ended before it could handle that, as in shells.
-      code: (code as number | null) ?? 128 + constants.signals[signal as NodeJS.Signals],
-      stdout,
-      stderr,
-    }));
-    return { child, ended };
-  };
-  const run = async (...args: string[]) => {
-    // These may remove containers, and with them their logs.
-    if (options.logs && args.some((word) => ['down', 'prune', 'up'].includes(word))) await readLogs();
-    return start(args).ended;
-  };
-  const json: Workplace['json'] = async (...args) => {
-    const result = await run(...args, '--json');
-    if (result.code !== 0)
-      throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}\n${result.stderr}`);
-    return JSON.parse(result.stdout);
-  };
-  const needsProcess = Boolean(options.uid !== undefined || options.prefix?.length || options.node || options.bin);
+  const shell = createShell({
+    folder,
+    environment,
+    uid: options.uid,
+    commandLine: () => [...(options.prefix ?? []), options.node ?? process.execPath, options.bin?.() ?? command],
+    needsProcess: Boolean(options.uid !== undefined || options.prefix?.length || options.node || options.bin),
+    beforeSpawn: uncaught.look,
+    beforeRemoval: options.logs && readLogs,
+  });
   return {
+    ...shell,
     stateHome,
     folder,
     cluster,
-    run,
-    start,
     environment,
-    json,
-    query: (...args) => (needsProcess ? json(...args) : callJson({ folder, environment }, ...args)),
     leftovers: () => processesNaming(stateHome),
     takeUncaught: () => readLogs().then(uncaught.take),
     async close() {
-      await endCalls({ folder, environment });
+      await interruptCommands(folder);
       await readLogs();
       uncaught.look();
-      await (needsProcess ? start(['down']).ended : call({ folder, environment }, 'down'));
+      await shell.run('down');
       await rm(folder, { recursive: true, force: true });
       uncaught.close();
     },

@@ -33,16 +33,16 @@ beforeAll(async () => {
   git('init', '-q');
   git('commit', '-qm', 'first', '--allow-empty');
   await configure(settingsFor(120));
-  await place.json('up');
+  await place.spawn('up', '--json').json();
 });
 afterAll(() => place?.close());
 
 const printSeen = 'echo "$ZK_HOSTS"; curl -fsS "$MARATHON_URL/v2/apps/$0"';
 
 async function onOwnCluster(id: string, ...args: string[]): Promise<Outcome> {
-  const { code, stderr: said } = await place.run(...args);
+  const { code, stderr: said } = await place.spawn(...args);
   if (code !== 0) return { code, said };
-  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.query<{ MARATHON_URL: string; ZK_HOSTS: string }>('env');
+  const { MARATHON_URL, ZK_HOSTS: zookeeper } = await place.run('env', '--json').json<{ MARATHON_URL: string; ZK_HOSTS: string }>();
   const { app } = (await (await fetch(`${MARATHON_URL}/v2/apps/${id}`)).json()) as {
     app: { env: Record<string, string> };
   };
@@ -56,7 +56,7 @@ const entryPoints: Record<
   deploy: (id, file) => onOwnCluster(id, 'deploy', file),
   up: (id) => onOwnCluster(id, 'up'),
   async run(id) {
-    const { code, stdout, stderr: said } = await place.run('run', '--', 'sh', '-c', printSeen, id);
+    const { code, stdout, stderr: said } = await place.spawn('run', '--', 'sh', '-c', printSeen, id);
     if (code !== 0) return { code, said };
     const [zookeeper = '', answer = ''] = stdout.split('\n');
     return { code, said, seen: { env: JSON.parse(answer).app.env, zookeeper } };

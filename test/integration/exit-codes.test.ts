@@ -17,7 +17,7 @@ afterAll(() => place.close());
 
 describe('when nobody reads stdout', () => {
   async function withoutReader(...args: string[]): Promise<[code: number, stderr: string]> {
-    const { child, ended } = place.start(args);
+    const { child, ended } = place.spawn(...args);
     child.stdout?.destroy();
     const { code, stderr } = await ended;
     return [code, stderr];
@@ -65,8 +65,8 @@ describe('`run`', () => {
   it("keeps the code, the summary and the cluster when the report can't be written", async () => {
     await writeFile(join(place.folder, 'file'), '');
     const args = script('exit 7', '--artifacts', 'file/x', '-c', 'kept');
-    const { code, stderr } = await place.start(args, { DEVCLUSTER_KEEP: '1' }).ended;
-    const removed = await place.run('down', '-c', 'kept');
+    const { code, stderr } = await place.with({ env: { DEVCLUSTER_KEEP: '1' } }).spawn(...args);
+    const removed = await place.spawn('down', '-c', 'kept');
     expect(code).toBe(7);
     expect(stderr).toContain("warning: the report can't be written: ENOTDIR");
     expect(stderr).toContain("the cluster 'kept' when 'sh' failed");
@@ -76,7 +76,7 @@ describe('`run`', () => {
   });
 
   it("warns with --quiet that the report can't be written", async () => {
-    const { code, stderr } = await place.start(script('exit 7', '--quiet', '--artifacts', '/dev/null/x')).ended;
+    const { code, stderr } = await place.spawn(...script('exit 7', '--quiet', '--artifacts', '/dev/null/x'));
     expect([code, stderr]).toEqual([7, expect.stringMatching(/^warning: the report can't be written: ENOTDIR.*\n$/)]);
   });
 
@@ -106,15 +106,15 @@ describe('`run`', () => {
 
   it("keeps the code of a failed command when the cluster can't be removed", async () => {
     const locks = join(place.stateHome, 'devcluster', '.locks');
-    const { code, stderr } = await place.start(script(`rm -rf ${locks}; touch ${locks}; exit 7`)).ended;
+    const { code, stderr } = await place.spawn(...script(`rm -rf ${locks}; touch ${locks}; exit 7`));
     await rm(locks);
-    await place.run('prune', '--test');
+    await place.spawn('prune', '--test');
     expect([code, stderr]).toEqual([7, expect.stringMatching(/warning: 'run-\w+' was not removed: /)]);
     await untilNothingIsLeft();
   });
 
   it('saves a report at SIGTERM, even a repeated one, and ends all that the command has started', async () => {
-    const { child, ended } = place.start(script('sleep 1000 & env -i sleep 1000 & echo ready; wait'));
+    const { child, ended } = place.spawn(...script('sleep 1000 & env -i sleep 1000 & echo ready; wait'));
     await once(child.stdout!, 'data');
     child.stderr?.on('data', (text) => String(text).includes('interrupted') && child.kill('SIGTERM'));
     child.kill('SIGTERM');

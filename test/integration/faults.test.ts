@@ -15,7 +15,7 @@ let observed: ReturnType<typeof observe>;
 beforeAll(async () => {
   place = await createWorkplace();
   observed = observe(place);
-  const result = await place.run('up');
+  const result = await place.spawn('up');
   expect(result.code, result.stderr).toBe(0);
 });
 afterAll(() => place.close());
@@ -31,7 +31,7 @@ async function failLeader(fault: string): Promise<Status> {
   const { nodes } = await observed.statusUntil((status) => status.nodes.some(leads('mesos-master')));
   const victim = nodes.find(leads('mesos-master'))!;
   const left = (await observed.hello())!.tasks.filter(({ node }) => node !== victim.name).map(({ id }) => id);
-  expect((await place.run('node', fault, victim.name)).code).toBe(0);
+  expect((await place.spawn('node', fault, victim.name)).code).toBe(0);
   const elsewhere = (app: AppDocument) =>
     app.tasks.filter(({ node, state }) => state === 'TASK_RUNNING' && node !== victim.name);
   const runningOf = (apps: readonly AppDocument[], name: string) =>
@@ -45,7 +45,7 @@ async function failLeader(fault: string): Promise<Status> {
   );
   // Nothing has happened to the tasks of other nodes.
   const now = runningOf(apps, '/samples/hello').sort();
-  const logs = now.join() === left.sort().join() ? undefined : (await place.run('logs', '--tail', '40')).stdout;
+  const logs = now.join() === left.sort().join() ? undefined : (await place.spawn('logs', '--tail', '40')).stdout;
   expect(now, logs).toEqual(left);
   const found = await observed.statusUntil((status) =>
     (['zookeeper', 'mesos-master', 'marathon'] as const).every((component) =>
@@ -84,20 +84,20 @@ describe('a laptop that was suspended', () => {
 describe('when the node with the leading master fails, its apps run elsewhere', () => {
   beforeAll(async () => {
     await writeFile(join(place.folder, 'movable.json'), JSON.stringify(movable));
-    expect((await place.run('deploy', 'movable.json')).code).toBe(0);
+    expect((await place.spawn('deploy', 'movable.json')).code).toBe(0);
   });
 
   it('after it was killed, and up repairs it', async () => {
     const { nodes } = await failLeader('kill');
     expect(nodes[0]!.state).not.toBe('running');
-    expect((await place.run('up', '--no-samples')).code).toBe(0);
+    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
     await untilWhole();
   });
 
   it('while it is paused, and the cluster recovers by itself', async () => {
     const { nodes } = await failLeader('pause');
     expect(nodes[0]!.state).toBe('paused');
-    expect((await place.run('node', 'resume', nodes[0]!.name)).code).toBe(0);
+    expect((await place.spawn('node', 'resume', nodes[0]!.name)).code).toBe(0);
     await untilWhole();
   });
 
@@ -105,14 +105,14 @@ describe('when the node with the leading master fails, its apps run elsewhere', 
     const before = (await observed.hosts()).sort();
     const { nodes } = await failLeader('partition');
     expect(nodes[0]!.state).toBe('partitioned');
-    expect((await place.run('node', 'heal', nodes[0]!.name)).code).toBe(0);
+    expect((await place.spawn('node', 'heal', nodes[0]!.name)).code).toBe(0);
     await untilWhole();
     expect((await observed.hosts()).sort()).toEqual(before);
   });
 });
 
 it('a fault of an unknown node is refused with exit code 5', async () => {
-  expect((await place.run('node', 'kill', 'node-9')).code).toBe(5);
+  expect((await place.spawn('node', 'kill', 'node-9')).code).toBe(5);
 });
 
 it('an agent stays deactivated when only the leading master knew it, and its node dies', async () => {
@@ -132,43 +132,43 @@ it('an agent stays deactivated when only the leading master knew it, and its nod
     const json = { type: type.toUpperCase(), [type]: { agent_id: { value: id } } };
     expect((await httpJson(`${mesos}/api/v1`, { method: 'POST', json })).status).toBe(200);
   };
-  for (const { name } of others) expect((await place.run('stop', `${name}/mesos-master`)).code).toBe(0);
+  for (const { name } of others) expect((await place.spawn('stop', `${name}/mesos-master`)).code).toBe(0);
   await order('deactivate_agent');
-  expect((await place.run('node', 'kill', leader.name)).code).toBe(0);
-  for (const { name } of others) expect((await place.run('start', `${name}/mesos-master`)).code).toBe(0);
+  expect((await place.spawn('node', 'kill', leader.name)).code).toBe(0);
+  for (const { name } of others) expect((await place.spawn('start', `${name}/mesos-master`)).code).toBe(0);
   const found = await until(agents, (list) => list.some((agent) => agent.id === id));
   expect(found).toContainEqual(expect.objectContaining({ id, deactivated: true }));
   // It still counts as ready.
-  expect((await place.run('up', '--no-samples')).code).toBe(0);
+  expect((await place.spawn('up', '--no-samples')).code).toBe(0);
   await order('reactivate_agent');
 });
 
 describe('stop and start', () => {
   it('keeps data and apps', async () => {
     const versions = (await observed.apps()).map(({ id }) => id).sort();
-    expect((await place.run('stop')).code).toBe(0);
+    expect((await place.spawn('stop')).code).toBe(0);
     expect((await observed.status()).state).toBe('stopped');
     expect(await processesBelow(place.stateHome)).toEqual([]);
-    expect((await place.run('start')).code).toBe(0);
+    expect((await place.spawn('start')).code).toBe(0);
     expect((await observed.apps()).map(({ id }) => id).sort()).toEqual(versions);
     await untilHelloRuns();
   });
 
   it("records neither failed health checks nor crashes for a stopped node's tasks", async () => {
     const readFailures = async () => {
-      const { stdout } = await place.run('events', '--since', '1h', '--app', '/samples/hello');
+      const { stdout } = await place.spawn('events', '--since', '1h', '--app', '/samples/hello');
       return stdout.split('\n').filter((line) => /health/.test(line));
     };
     await untilHelloRuns();
     const before = await readFailures();
     const { nodes } = await observed.status();
     const { name } = nodes.find((node) => !leads('marathon')(node))!;
-    await place.json('stop', name);
+    await place.spawn('stop', name, '--json').json();
     await until(
       () => observed.hello().catch(() => undefined),
       (app) => app !== undefined && app.tasksHealthy < 3,
     );
-    await place.json('start', name);
+    await place.spawn('start', name, '--json').json();
     expect(await readFailures()).toEqual(before);
   });
 
@@ -182,7 +182,7 @@ describe('stop and start', () => {
       const check = { protocol: 'HTTP', intervalSeconds: 1 };
       const app = { id: '/slow', cmd, cpus: 0.1, mem: 64, healthChecks: [check] };
       await writeFile(join(place.folder, 'slow.json'), JSON.stringify(app));
-      await place.json('deploy', 'slow.json');
+      await place.spawn('deploy', 'slow.json', '--json').json();
     });
 
     it.each([['stop', 'start'], ['restart'], ['node kill NODE', 'up --no-samples']].map((commands) => ({ commands })))(
@@ -193,7 +193,7 @@ describe('stop and start', () => {
         const held = join(place.folder, 'held');
         await writeFile(held, '');
         for (const command of commands) {
-          const { child, ended } = place.start([...command.replace('NODE', node).split(' '), '--verbose']);
+          const { child, ended } = place.spawn(...command.replace('NODE', node).split(' '), '--verbose');
           child.stderr?.on('data', (text) => {
             if (/Waiting for the apps: .*\/slow/.test(String(text))) rmSync(held, { force: true });
           });
@@ -210,22 +210,22 @@ describe('stop and start', () => {
       const check = { protocol: 'COMMAND', command, intervalSeconds: 1, delaySeconds: 0, maxConsecutiveFailures: 0 };
       const app = { id: '/sick', cmd: 'exec sleep 999', cpus: 0.1, mem: 32, healthChecks: [check] };
       await writeFile(join(place.folder, 'sick.json'), JSON.stringify(app));
-      await place.json('deploy', 'sick.json');
+      await place.spawn('deploy', 'sick.json', '--json').json();
       await writeFile(sick, '');
-      await expect.poll(async () => (await place.run('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
-      const { code, stderr } = await place.run('start', '-q', '--timeout', '3600');
+      await expect.poll(async () => (await place.spawn('apps')).stdout, { timeout: 30_000 }).toMatch(/\/sick: /);
+      const { code, stderr } = await place.spawn('start', '-q', '--timeout', '3600');
       expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(/^warning: \/sick is not back/) });
-      await place.json('remove', '/sick', '--yes');
+      await place.spawn('remove', '/sick', '--yes', '--json').json();
     });
 
     it('warns about an app that does not return, and still exits with 0', async () => {
       await writeFile(join(place.folder, 'broken'), '');
-      const { code, stderr } = await place.run('restart', '-q');
+      const { code, stderr } = await place.spawn('restart', '-q');
       expect({ code, stderr }).toEqual({
         code: 0,
         stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
       });
-      await place.json('remove', '/slow', '--yes');
+      await place.spawn('remove', '/slow', '--yes', '--json').json();
     });
   });
 });
@@ -235,34 +235,34 @@ describe('clean-up', () => {
     // The later one of two is refused, unless the machine is so busy that it begins after the other's end.
     let refused: { code: number | null; stdout: string } | undefined;
     while (!refused) {
-      const both = await Promise.all([place.run('restart', '--json'), place.run('restart', '--json')]);
+      const both = await Promise.all([place.spawn('restart', '--json'), place.spawn('restart', '--json')]);
       expect(both.map(({ code }) => code)).toContain(0);
       refused = both.find(({ code }) => code !== 0);
     }
     expect([refused.code, JSON.parse(refused.stdout).error.code]).toEqual([6, 'CLUSTER_LOCKED']);
-    expect((await place.run('up', '--no-samples')).code).toBe(0);
+    expect((await place.spawn('up', '--no-samples')).code).toBe(0);
   });
 
   it('down removes everything after somebody killed some of the processes', async () => {
-    for (const fault of ['pause', 'kill']) expect((await place.run('node', fault, 'node-3')).code).toBe(0);
+    for (const fault of ['pause', 'kill']) expect((await place.spawn('node', fault, 'node-3')).code).toBe(0);
     const [first, second] = await observed.hosts();
     process.kill(first!, 'SIGKILL');
     process.kill(second!, 'SIGSTOP');
     const [task] = await processesBelow(place.stateHome);
     if (task) signalPid(task.pid, 'SIGKILL');
-    expect((await place.run('down')).code).toBe(0);
+    expect((await place.spawn('down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
   });
 
   it.each([50, 300, 700])('Ctrl-C %d ms into up leaves nothing behind', async (ms) => {
-    const { child, ended } = place.start(['up']);
+    const { child, ended } = place.spawn('up');
     await new Promise((resolve) => setTimeout(resolve, ms));
     child.kill('SIGINT');
     const result = await ended;
     expect([0, 130]).toContain(result.code);
     if (result.code === 130) {
       expect(place.leftovers()).toEqual([]);
-      expect(JSON.parse((await place.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
-    } else expect((await place.run('down')).code).toBe(0);
+      expect(JSON.parse((await place.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+    } else expect((await place.spawn('down')).code).toBe(0);
   });
 });

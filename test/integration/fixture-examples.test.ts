@@ -1,3 +1,4 @@
+import { createShell } from './shell.ts';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -11,7 +12,6 @@ import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
-import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const examples = join(packageFolder, 'examples');
@@ -235,10 +235,10 @@ describe('test files that fail', () => {
     const { output } = await startVitest({ DEVCLUSTER_KEEP: '1' }).ended;
     const name = /npx devcluster open -c (\S+)/.exec(output)?.[1] ?? expect.fail(output);
     const env = { ...process.env, XDG_STATE_HOME: stateHome };
-    const place = { folder: project, environment: env };
-    const status = await callJson(place, 'status', '-c', name);
+    const shell = createShell({ folder: project, environment: env });
+    const status = await shell.run('status', '-c', name, '--json').json();
     expect(status).toMatchObject({ state: 'running', endpoints: { console: expect.stringMatching(/^http/) } });
-    const apps = await callJson<{ id: string }[]>(place, 'apps', '-c', name);
+    const apps = await shell.run('apps', '-c', name, '--json').json<{ id: string }[]>();
     expect(apps.map(({ id }) => id)).toEqual([expect.stringMatching(/^\/w1-\w+\/job$/)]);
     await run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), 'down', '-c', name], { env });
     await untilNothingIsLeft();

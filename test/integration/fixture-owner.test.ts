@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { readStat } from '../../src/support/process.ts';
 import { createWorkplace, processesNaming, type Workplace } from './devcluster.ts';
-import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -99,17 +98,17 @@ describe('a test runner that is killed', () => {
     const [reaper] = reapersOf(lost.child);
     process.kill(reaper!, 'SIGKILL');
     await kill(lost.child);
-    const pruned = await place.json<{ removed: string[] }>('prune', '--test');
+    const pruned = await place.spawn('prune', '--test', '--json').json<{ removed: string[] }>();
     expect(pruned.removed).toEqual([...gone].sort());
     expect(await clusters()).toEqual([...kept].sort());
-    expect(await callJson(place, 'prune', '--test')).toEqual({ removed: [], failed: [] });
+    expect(await place.run('prune', '--test', '--json').json()).toEqual({ removed: [], failed: [] });
     await kill(living.child);
     await untilNothingIsLeft();
   });
 
   it("doesn't take over or remove an existing cluster", async () => {
-    await place.json('up', '--no-samples', '--nodes', '1');
-    onTestFinished(() => callJson(place, 'down'));
+    await place.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
+    onTestFinished(() => place.run('down', '--json').json());
     const program = `
       import { startCluster } from 'devcluster';
       const error = await startCluster({ name: '${place.cluster}', nodes: 1 }).catch((error) => error);
@@ -118,25 +117,25 @@ describe('a test runner that is killed', () => {
     const { child, line } = startRunner(program);
     expect(await line).toBe('CLUSTER_EXISTS\n');
     if (child.exitCode === null) await once(child, 'exit');
-    expect(await place.query('list')).toMatchObject([{ name: place.cluster, state: 'running' }]);
+    expect(await place.run('list', '--json').json()).toMatchObject([{ name: place.cluster, state: 'running' }]);
   });
 });
 
 describe('devcluster run', () => {
   it('provides a cluster for the command, returns its exit code, and saves logs until the next time if it fails', async () => {
     const script = 'curl -fsS "$MARATHON_URL/v2/info" >/dev/null && echo "$DEVCLUSTER_NAME $ZK_HOSTS"; exit 7';
-    const result = await place.run('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
+    const result = await place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     expect(result).toMatchObject({ code: 7, stdout: expect.stringMatching(/^run-\w+ 127\.[\d.]+:\d+\n$/), stderr: '' });
     await untilNothingIsLeft();
     const reports = join(place.folder, 'test-results', 'devcluster', 'devcluster-run');
     expect(await readdir(join(reports, 'sh'))).toContain('node-1.log');
-    expect((await place.run('run', '--nodes', '1', '--', 'true')).code).toBe(0);
+    expect((await place.spawn('run', '--nodes', '1', '--', 'true')).code).toBe(0);
     expect(existsSync(reports)).toBe(false);
     await untilNothingIsLeft();
   });
 
   it("names a program that doesn't exist", async () => {
-    const absent = await place.run('run', '--nodes', '1', '--json', '--', 'no-such-program');
+    const absent = await place.spawn('run', '--nodes', '1', '--json', '--', 'no-such-program');
     expect([absent.code, JSON.parse(absent.stdout).error.code]).toEqual([3, 'COMMAND_NOT_STARTED']);
     expect(JSON.parse(absent.stdout).error.message).toBe("There is no program 'no-such-program' on the PATH");
     await untilNothingIsLeft();
@@ -144,7 +143,7 @@ describe('devcluster run', () => {
 
   it('passes a signal on to the command, and cleans up afterwards', async () => {
     const script = 'trap "echo bye; exit 9" TERM; echo ready; while :; do sleep 0.1; done';
-    const { child, ended } = place.start(['run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script]);
+    const { child, ended } = place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
     child.kill('SIGTERM');
     expect(await ended).toMatchObject({ code: 9, stdout: 'ready\nbye\n' });
@@ -153,7 +152,7 @@ describe('devcluster run', () => {
 
   it('ends its command even if it is killed itself', async () => {
     const script = 'echo ready; sleep 1000; echo bye';
-    const { child, ended } = place.start(['run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script]);
+    const { child, ended } = place.spawn('run', '--nodes', '1', '--quiet', '--', 'sh', '-c', script);
     await new Promise((resolve) => child.stdout?.once('data', resolve));
     child.kill('SIGKILL');
     // The command has the pipe open until it ends.
@@ -162,7 +161,7 @@ describe('devcluster run', () => {
   });
 
   it('leaves nothing behind when it is interrupted during the start', async () => {
-    const { child, ended } = place.start(['run', '--', 'true']);
+    const { child, ended } = place.spawn('run', '--', 'true');
     await vi.waitFor(async () => expect(await clusters()).not.toEqual([]), { timeout: 20_000, interval: 2 });
     child.kill('SIGINT');
     expect((await ended).code).toBe(130);
@@ -175,7 +174,7 @@ describe('devcluster run', () => {
     await symlink(packageFolder, join(place.folder, 'node_modules', 'devcluster'));
     await cp(join(place.folder, 'test/deploy.test.js'), join(place.folder, 'test/same.test.js'));
     const tests = [process.execPath, '--test', 'test/deploy.test.js', 'test/same.test.js'];
-    const { code, stdout, stderr } = await place.run('run', '--nodes', '1', '--quiet', '--', ...tests);
+    const { code, stdout, stderr } = await place.spawn('run', '--nodes', '1', '--quiet', '--', ...tests);
     expect(stdout).toMatch(/pass 4\n/);
     expect(code, stdout + stderr).toBe(0);
     await untilNothingIsLeft();
@@ -186,7 +185,7 @@ it('a user without a home has the files of test clusters in the folder for tempo
   const plain = await createWorkplace(process.getuid?.() === 0 ? { uid: 54_321 } : {});
   const homeless = { HOME: '/', XDG_STATE_HOME: '', TMPDIR: plain.folder };
   const command = ['run', '--nodes', '1', '--', 'sh', '-c', 'echo "$XDG_STATE_HOME"'];
-  const { code, stdout, stderr } = await plain.start(command, homeless).ended;
+  const { code, stdout, stderr } = await plain.with({ env: homeless }).spawn(...command);
   expect([code, stdout.startsWith(plain.folder)], stderr).toEqual([0, true]);
   await plain.close();
 });

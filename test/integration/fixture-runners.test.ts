@@ -1,3 +1,4 @@
+import { createShell } from './shell.ts';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -11,7 +12,6 @@ import { installPacked } from '../support/packed-package.ts';
 import { skipped } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { processesNaming } from './devcluster.ts';
-import { callJson } from './in-process.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const others = join(packageFolder, 'test', 'runners', 'node_modules');
@@ -85,11 +85,11 @@ function expectCause(output: string, test: string): void {
 /** Removes the clusters that were kept. @returns the ids of the apps of each */
 async function removeKept(project: string, output: string): Promise<string[][]> {
   const cwd = join(folder, project);
-  const place = { folder: cwd, environment: { ...process.env, XDG_STATE_HOME: join(cwd, 'state') } };
+  const shell = createShell({ folder: cwd, environment: { ...process.env, XDG_STATE_HOME: join(cwd, 'state') } });
   const kept: string[][] = [];
   for (const name of new Set(output.match(/(?<=npx devcluster down -c )\S+/g))) {
-    const apps = await callJson<{ id: string }[]>(place, 'apps', '-c', name);
-    await callJson(place, 'down', '-c', name);
+    const apps = await shell.run('apps', '-c', name, '--json').json<{ id: string }[]>();
+    await shell.run('down', '-c', name, '--json').json();
     kept.push(apps.map(({ id }) => id));
   }
   return kept.sort();

@@ -6,9 +6,12 @@ import { runCli } from '../../src/cli/run-cli.ts';
 import { joinTemplate, setCommandAdapter, type TemplateTag } from '../../src/support/command-lines.ts';
 import { byDeadline } from '../../src/support/deadline.ts';
 import { DevclusterError, exitCodes, valueOr } from '../../src/support/errors.ts';
-import type { Result, Workplace } from './devcluster.ts';
+import type { Result } from './shell.ts';
 
-type Place = Pick<Workplace, 'folder' | 'environment'>;
+interface Origin {
+  folder: string;
+  environment: Readonly<Record<string, string | undefined>>;
+}
 
 /** Calls that run at the same time each have their own adapter, so that each one's hints repeat its own -c. */
 const currentCall = new AsyncLocalStorage<{ adapter: TemplateTag }>();
@@ -18,26 +21,24 @@ const adaptForCurrentCall: TemplateTag = (literals, ...values) =>
   (currentCall.getStore()?.adapter ?? joinTemplate)(literals, ...values);
 
 /**
- * Like `place.run`, but runs the command's code in this process, which takes a fraction of the time of starting it.
- * Hints are those of a user who has `devcluster` on the PATH. Not for commands that use standard streams or signals
- * themselves (`exec`, `job`, `run`, `logs` of tasks, whatever goes on until Ctrl-C), nor for workplaces with their own
- * user or namespace. Afterwards, this process sends the cluster's credentials with each `httpCall`.
+ * Runs a command's code in this process. Hints are those of a user who has `devcluster` on the PATH. Afterwards, this
+ * process sends the cluster's credentials with each `httpCall`.
  */
-export async function call(place: Place, ...args: string[]): Promise<Result> {
+export async function runInProcess(origin: Origin, args: readonly string[]): Promise<Result> {
   // A test that has timed out goes on, and must not create a cluster after its workplace was closed.
-  if (!existsSync(place.folder)) throw new Error(`${place.folder} does not exist`);
+  if (!existsSync(origin.folder)) throw new Error(`${origin.folder} does not exist`);
   const interrupt = new AbortController();
-  const ended = runCommand(place, args, interrupt.signal);
-  const each = { place, interrupt, ended };
+  const ended = runCommand(origin, args, interrupt.signal);
+  const each = { origin, interrupt, ended };
   running.add(each);
   return ended.finally(() => running.delete(each));
 }
 
-const running = new Set<{ place: Place; interrupt: AbortController; ended: Promise<Result> }>();
+const running = new Set<{ origin: Origin; interrupt: AbortController; ended: Promise<Result> }>();
 
 /** Interrupts the calls that tests have left running in a workplace: they hold its lock or the working directory. */
-export async function endCalls({ folder }: Place): Promise<void> {
-  const left = [...running].filter(({ place }) => `${place.folder}/`.startsWith(`${folder}/`));
+export async function interruptCommands(folder: string): Promise<void> {
+  const left = [...running].filter(({ origin }) => `${origin.folder}/`.startsWith(`${folder}/`));
   for (const { interrupt } of left) interrupt.abort(new DevclusterError('interrupted', 'INTERRUPTED', 'Interrupted'));
   // A command that ignores the signal ends with its cluster.
   const all = Promise.allSettled(left.map(({ ended }) => ended));
@@ -48,20 +49,20 @@ export async function endCalls({ folder }: Place): Promise<void> {
 const usesStreams = (name: string, args: readonly string[]) =>
   ['exec', 'job', 'run'].includes(name) || (name === 'logs' && args.some((word) => /^(\/|app:)/.test(word)));
 
-async function runCommand(place: Place, args: readonly string[], signal: AbortSignal): Promise<Result> {
+async function runCommand(origin: Origin, args: readonly string[], signal: AbortSignal): Promise<Result> {
   const request = valueOr(() => parseArguments(args, commands), undefined);
   const name = request?.kind === 'command' ? request.command.name : '';
-  if (usesStreams(name, args)) throw new Error(`Use place.run for devcluster ${args.join(' ')}`);
+  if (usesStreams(name, args)) throw new Error(`Use workspace.spawn for devcluster ${args.join(' ')}`);
   // Definitions are read relative to the process's working directory.
-  const leave = ['deploy', 'diff'].includes(name) ? enter(place.folder) : undefined;
+  const leave = ['deploy', 'diff'].includes(name) ? enter(origin.folder) : undefined;
   const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
   const store = { adapter: joinTemplate };
   setCommandAdapter(adaptForCurrentCall);
   try {
     result.code = await currentCall.run(store, runCli, args, {
       programName: 'devcluster',
-      cwd: place.folder,
-      env: place.environment,
+      cwd: origin.folder,
+      env: origin.environment,
       stdout: { write: (text) => (result.stdout += text) },
       stderr: { write: (text) => (result.stderr += text) },
       setCommandAdapter: (adapter) => (store.adapter = adapter),
@@ -87,11 +88,4 @@ function enter(folder: string): () => void {
     process.chdir(current.before);
     entered = undefined;
   };
-}
-
-/** Like `place.json`, by `call`. @throws with all output if the exit code isn't 0 */
-export async function callJson<T = Record<string, never>>(place: Place, ...args: string[]): Promise<T> {
-  const { code, stdout, stderr } = await call(place, ...args, '--json');
-  if (code !== exitCodes.ok) throw new Error(`devcluster ${args.join(' ')} ended with ${code}\n${stdout}\n${stderr}`);
-  return JSON.parse(stdout);
 }

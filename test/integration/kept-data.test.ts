@@ -3,14 +3,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { until } from '../support/eventually.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 import { observe } from './observe.ts';
 
 let place: Workplace;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  await callJson(place, 'up', '--no-samples');
+  await place.run('up', '--no-samples', '--json').json();
 });
 afterAll(() => place.close());
 
@@ -28,26 +27,26 @@ it('an app that is changed while its node is away has its data when the node is 
   // A new master would give the agents time to come back before it calls one unreachable.
   const constraints = [['node', 'UNLIKE', await observe(place).leader('mesos-master')]];
   await writeFile(join(place.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
-  const deployed = await call(place, 'deploy', 'keeper.json');
+  const deployed = await place.run('deploy', 'keeper.json');
   expect(deployed.code, deployed.stderr).toBe(0);
-  const apps = () => place.query<{ tasks: { node: string; state: string }[] }[]>('apps');
+  const apps = () => place.run('apps', '--json').json<{ tasks: { node: string; state: string }[] }[]>();
   const [before] = await apps();
   const home = before!.tasks[0]!.node;
-  expect((await call(place, 'node', 'kill', home)).code).toBe(0);
+  expect((await place.run('node', 'kill', home)).code).toBe(0);
   await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_UNREACHABLE');
 
-  const restart = await place.run('restart-app', '/data/keeper', '--timeout', '3');
+  const restart = await place.spawn('restart-app', '/data/keeper', '--timeout', '3');
   const why = `/data/keeper: its data is on ${home}, which is down: `;
   expect([restart.code, restart.stderr]).toEqual([7, expect.stringContaining(why)]);
   await writeFile(join(place.folder, 'other.json'), JSON.stringify({ ...keeper, constraints, env: { COLOR: 'red' } }));
-  const rolledBack = await call(place, 'deploy', 'other.json', '--rollback', '--timeout', '3');
+  const rolledBack = await place.run('deploy', 'other.json', '--rollback', '--timeout', '3');
   const restored = `What ran before is restored, but waits. ${why}`;
   expect([rolledBack.code, rolledBack.stderr]).toEqual([7, expect.stringContaining(restored)]);
-  for (const command of ['apps', 'status']) expect((await call(place, command)).stdout).toContain(why);
-  expect((await call(place, 'start', home)).code).toBe(0);
+  for (const command of ['apps', 'status']) expect((await place.run(command)).stdout).toContain(why);
+  expect((await place.run('start', home)).code).toBe(0);
   await until(apps, ([app]) => app?.tasks[0]?.state === 'TASK_RUNNING');
   const output = await until(
-    () => place.run('logs', '/data/keeper'),
+    () => place.spawn('logs', '/data/keeper'),
     ({ stdout }) => stdout.includes('  2'),
   );
   expect(output.stdout.match(/(?<= {2})\d+$/gm)).toEqual(['1', '2']);
@@ -56,26 +55,26 @@ it('an app that is changed while its node is away has its data when the node is 
 it('an app with data on three nodes goes on with two of them, and has the third one back with its data', async () => {
   const trio = { ...keeper, id: '/data/trio', instances: 3, constraints: [['hostname', 'UNIQUE']] };
   await writeFile(join(place.folder, 'trio.json'), JSON.stringify(trio));
-  const deployed = await call(place, 'deploy', 'trio.json');
+  const deployed = await place.run('deploy', 'trio.json');
   expect(deployed.code, deployed.stderr).toBe(0);
   const leader = await observe(place).leader('mesos-master');
   const lost = ['node-1', 'node-2', 'node-3'].find((name) => name !== leader)!;
-  expect((await call(place, 'node', 'kill', lost)).code).toBe(0);
+  expect((await place.run('node', 'kill', lost)).code).toBe(0);
   const states = async () => {
-    const apps = await place.query<{ id: string; tasks: { state: string }[] }[]>('apps');
+    const apps = await place.run('apps', '--json').json<{ id: string; tasks: { state: string }[] }[]>();
     return apps.find(({ id }) => id === trio.id)!.tasks.map(({ state }) => state);
   };
   await until(states, (all) => all.includes('TASK_UNREACHABLE'));
 
-  expect(await call(place, 'scale', trio.id, '0')).toMatchObject({ code: 0 });
-  const back = await call(place, 'scale', trio.id, '3', '--timeout', '5');
+  expect(await place.run('scale', trio.id, '0')).toMatchObject({ code: 0 });
+  const back = await place.run('scale', trio.id, '3', '--timeout', '5');
   expect([back.code, back.stderr]).toEqual([7, expect.stringContaining(`its data is on ${lost}, which is down: `)]);
   expect((await states()).filter((state) => state === 'TASK_RUNNING')).toHaveLength(2);
 
-  expect((await call(place, 'start', lost)).code).toBe(0);
+  expect((await place.run('start', lost)).code).toBe(0);
   await until(states, (all) => all.filter((state) => state === 'TASK_RUNNING').length === 3);
   const output = await until(
-    () => place.run('logs', trio.id),
+    () => place.spawn('logs', trio.id),
     ({ stdout }) => (stdout.match(/ {2}2$/gm) ?? []).length === 3,
   );
   expect(output.stdout.match(/(?<= {2})1$/gm)).toHaveLength(3);
@@ -90,17 +89,17 @@ it('`up` without the node that has the data of an app says so, and with it has t
     const constraints = [['node', 'LIKE', 'node-2']];
     await writeFile(join(own.folder, 'keeper.json'), JSON.stringify({ ...keeper, constraints }));
     await configure(first, { name: 'node-2' });
-    expect(await call(own, 'up')).toMatchObject({ code: 0 });
+    expect(await own.run('up')).toMatchObject({ code: 0 });
 
     // A new node must not get the places of the old one.
     await configure(first, { name: 'node-3' });
-    const without = await call(own, 'up');
+    const without = await own.run('up');
     expect(without).toMatchObject({ code: 7, stderr: expect.stringMatching(/node-2 left .* data of \/data\/keeper,/) });
     expect(without.stderr).toMatch(/\/data\/keeper: its data is on \S+, which has left the cluster/);
 
     await configure(first, { name: 'node-2' });
-    expect(await call(own, 'up')).toMatchObject({ code: 0 });
-    expect((await own.run('logs', keeper.id)).stdout).toMatch(/ {2}1\n.* {2}2$/m);
+    expect(await own.run('up')).toMatchObject({ code: 0 });
+    expect((await own.spawn('logs', keeper.id)).stdout).toMatch(/ {2}1\n.* {2}2$/m);
   } finally {
     await own.close();
   }
@@ -115,11 +114,11 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
     await write('keeper.json', { ...keeper, cmd });
     await write('waits.json', { id: '/waits', cmd: 'true', constraints: [['node', 'LIKE', 'nowhere']] });
     await write('devcluster.yml', { nodes: 1, samples: false, apps: ['keeper.json'] });
-    await own.json('up');
-    await own.json('down', '--keep-data');
+    await own.spawn('up', '--json').json();
+    await own.spawn('down', '--keep-data', '--json').json();
 
     await write('devcluster.yml', { nodes: 1, samples: false, apps: ['waits.json'] });
-    const { child, ended } = own.start(['up']);
+    const { child, ended } = own.spawn('up');
     let said = '';
     child.stderr?.on('data', (text) => (said += text));
     await expect.poll(() => said).toMatch(/\/waits.*waits:/);
@@ -128,12 +127,12 @@ it('Ctrl-C while `up` deploys keeps the data that `down --keep-data` kept, and `
     expect(own.leftovers()).toEqual([]);
 
     await write('devcluster.yml', { nodes: 1, samples: false });
-    await own.json('up');
+    await own.spawn('up', '--json').json();
     await until(
-      () => own.run('logs', keeper.id),
+      () => own.spawn('logs', keeper.id),
       ({ stdout }) => / {2}1\n.* {2}2$/m.test(stdout),
     );
-    await own.json('down');
+    await own.spawn('down', '--json').json();
     expect(await readdir(own.stateHome)).toEqual([]);
   } finally {
     await own.close();

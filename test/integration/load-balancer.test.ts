@@ -62,7 +62,7 @@ describe('a cluster that gets a load balancer', () => {
       labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'shop.example.com' },
     };
     writeFileSync(join(place.folder, 'shop.json'), JSON.stringify(app));
-    await place.json('deploy', 'shop.json');
+    await place.spawn('deploy', 'shop.json', '--json').json();
   }
 
   /** Sends GETs and POSTs through two ports until the work is done. @returns the different responses */
@@ -82,9 +82,9 @@ describe('a cluster that gets a load balancer', () => {
   beforeAll(async () => {
     place = await createWorkplace();
     [servicePort] = (await freePorts(1)) as [number];
-    await place.json('up', '--no-samples');
+    await place.spawn('up', '--no-samples', '--json').json();
     writeFileSync(join(place.folder, 'devcluster.yml'), 'samples: false\nloadBalancer: true\n');
-    await place.json('up');
+    await place.spawn('up', '--json').json();
     const stored = JSON.parse(readFileSync(join(paths().folder, 'cluster.json'), 'utf8'));
     site = (fromStoredNames(stored) as PlannedRecord).site;
     await deploy('one');
@@ -121,13 +121,13 @@ describe('a cluster that gets a load balancer', () => {
   });
 
   it('fails no GET while a node with an instance is frozen, until Marathon has replaced that', async () => {
-    const listTasks = async () => (await place.query<{ tasks: { id: string; node: string }[] }[]>('apps'))[0]!.tasks;
+    const listTasks = async () => (await place.run('apps', '--json').json<{ tasks: { id: string; node: string }[] }[]>())[0]!.tasks;
     const [{ node }] = (await listTasks()) as [{ id: string; node: string }];
     const responses = await underLoad(async () => {
-      await place.json('node', 'pause', node);
+      await place.spawn('node', 'pause', node, '--json').json();
       const countOthers = async () => (await listTasks()).filter((task) => task.node !== node).length;
       await expect.poll(countOthers, { interval: 500, timeout: 120_000 }).toBe(2);
-    }, [undefined]).finally(() => place.json('node', 'resume', node));
+    }, [undefined]).finally(() => place.spawn('node', 'resume', node, '--json').json());
     expect(responses).toEqual([expect.stringMatching(/^200 \w+ 0$/)]);
   });
 });

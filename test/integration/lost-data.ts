@@ -2,8 +2,8 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import type { Result, Workplace } from './devcluster.ts';
-import { call } from './in-process.ts';
+import type { Workplace } from './devcluster.ts';
+import type { Result } from './shell.ts';
 
 /** The ways to lose a PostgreSQL's data by mistake, for clusters of processes and in Docker. */
 
@@ -21,7 +21,7 @@ export async function follow(place: Workplace, { stdout, stderr }: Result, comma
   );
   const found = commands.find((words) => command.test(words));
   expect(found, `${stdout}${stderr}`).toBeDefined();
-  const result = await call(place, ...found!.split(' '));
+  const result = await place.run(...found!.split(' '));
   expect(result.code, result.stderr).toBe(0);
   return result;
 }
@@ -50,14 +50,14 @@ function database({ prepare, container }: Setting, node: string) {
 
 /** The tests share one database, whose row each of them has to bring back. The cluster needs two nodes. */
 export function testLostData(setting: Setting): void {
-  const run = (...args: string[]) => call(setting.place(), ...args);
+  const run = (...args: string[]) => setting.place().run(...args);
   const write = (name: string, value: object) => writeFile(join(setting.place().folder, name), JSON.stringify(value));
   const group = (...apps: object[]) => write('gr.json', { id: '/gr', apps });
   const db = (node = 'node-1') => database(setting, node);
   const sql = (query: string) => {
     const psql = `${postgres}/psql -h $HOST -p $PORT0 -U test -At postgres -c`;
     const script = `until ${psql} ''; do sleep 0.2; done; ${psql} "${query}"`;
-    return setting.place().run('exec', '/gr/db', '--', 'sh', '-c', script);
+    return setting.place().spawn('exec', '/gr/db', '--', 'sh', '-c', script);
   };
   const seesRows = async () => expect((await sql('select * from notes')).stdout).toBe('precious\n');
   const restores = async (said: Result) => {
@@ -72,17 +72,17 @@ export function testLostData(setting: Setting): void {
       samples: false,
       nodes: [{ control: true }, { control: false }],
     });
-    await setting.place().json('up');
+    await setting.place().spawn('up', '--json').json();
     await sql("create table notes as select 'precious'");
     await group(web);
-    const dropped = await setting.place().run('up');
+    const dropped = await setting.place().spawn('up');
     expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
     await restores(dropped);
   });
 
   test('`deploy --rollback` restores the data by itself', async () => {
     await group({ ...web, cmd: 'exit 1', backoffSeconds: 0 });
-    const failed = await setting.place().run('deploy', '--rollback', 'gr.json');
+    const failed = await setting.place().spawn('deploy', '--rollback', 'gr.json');
     expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
     await seesRows();
   });
@@ -98,7 +98,7 @@ export function testLostData(setting: Setting): void {
 
     test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
       await group(db(), web);
-      const { child, ended } = setting.place().start(['deploy', '--watch', 'gr.json']);
+      const { child, ended } = setting.place().spawn('deploy', '--watch', 'gr.json');
       let said = '';
       child.stderr?.on('data', (chunk) => {
         said += chunk;
@@ -133,8 +133,8 @@ export function testLostData(setting: Setting): void {
     await sql("create table notes as select 'newer'");
     await restores(again);
     expect((await run('trash', 'restore', '/gr/db')).stderr).toContain('has been restored since its last removal');
-    const { removals } = await setting.place().json<{ removals: { id: string }[] }>('trash');
-    await setting.place().json('trash', 'restore', '/gr/db', '--id', removals[0]!.id);
+    const { removals } = await setting.place().spawn('trash', '--json').json<{ removals: { id: string }[] }>();
+    await setting.place().spawn('trash', 'restore', '/gr/db', '--id', removals[0]!.id, '--json').json();
     expect((await sql('select * from notes')).stdout).toBe('newer\n');
   });
 }

@@ -11,11 +11,11 @@ const standIns = fileURLToPath(new URL('../support/mac', import.meta.url));
 
 describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its programs need Linux'))('on a Mac', () => {
   let place: Workplace;
-  const up = () => place.json('up', '--no-samples', '--nodes', '1');
+  const up = () => place.spawn('up', '--no-samples', '--nodes', '1', '--json').json();
   const deploy = async (name: string, cmd: string, more = {}) => {
     const definition = { id: `/${name}`, cmd, cpus: 0.1, mem: 32, ...more };
     await writeFile(join(place.folder, `${name}.json`), JSON.stringify(definition));
-    await place.json('deploy', `${name}.json`);
+    await place.spawn('deploy', `${name}.json`, '--json').json();
   };
 
   beforeAll(async () => {
@@ -28,23 +28,16 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
 
   it('commands run in a task with its folder and variables', async () => {
     await deploy('app', 'echo here >file; exec sleep 1000', { env: { WORD: 'hello' } });
-    const { code, stdout, stderr } = await place.run(
-      'exec',
-      '/app',
-      '--',
-      'sh',
-      '-c',
-      'cat file; echo "$WORD"; exit 3',
-    );
+    const { code, stdout, stderr } = await place.spawn('exec', '/app', '--', 'sh', '-c', 'cat file; echo "$WORD"; exit 3');
     expect({ code, stdout }, stderr).toEqual({ code: 3, stdout: 'here\nhello\n' });
   });
 
   it("a task has a terminal, and the console's shell another one", async () => {
     await deploy('typed', 'tty; exec sleep 1000', { container: { type: 'MESOS' }, tty: true });
-    expect((await place.run('logs', '/typed')).stdout).toContain('/dev/');
-    const apps = await place.json<{ id: string; tasks: { id: string }[] }[]>('apps');
+    expect((await place.spawn('logs', '/typed')).stdout).toContain('/dev/');
+    const apps = await place.spawn('apps', '--json').json<{ id: string; tasks: { id: string }[] }[]>();
     const [task] = apps.find(({ id }) => id === '/typed')!.tasks;
-    const { url } = await place.json<{ url: string }>('open');
+    const { url } = await place.spawn('open', '--json').json<{ url: string }>();
     const socket = new WebSocket(`${url.replace('http', 'ws')}/api/tasks/${task!.id}/shell`, { origin: url });
     const ended = new Promise((resolve) =>
       socket.on('message', (data, isBinary) => {
@@ -62,7 +55,7 @@ describe.skipIf(skipped(process.platform === 'linux', 'an imitated Mac', 'its pr
     await deploy(name, `${stubborn}setsid -f sleep 1000; exec sleep 1000`, { taskKillGracePeriodSeconds: 1 });
     const processes = () => processesNaming(`/executors/${name}.`);
     expect(processes().length).toBeGreaterThan(3);
-    await place.json(...(command === 'remove' ? ['remove', name, '--yes'] : [command]));
+    await place.spawn(...(command === 'remove' ? ['remove', name, '--yes'] : [command]), '--json').json();
     expect(processes()).toEqual([]);
   });
 });

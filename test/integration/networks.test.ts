@@ -12,8 +12,8 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   let place: Workplace;
   let withoutFile: string;
 
-  const lookUp = async () => (await place.run('dns', 'example.test')).stdout;
-  const inTask = async (command: string) => (await place.run('exec', '/idle', '--', 'sh', '-c', command)).stdout;
+  const lookUp = async () => (await place.spawn('dns', 'example.test')).stdout;
+  const inTask = async (command: string) => (await place.spawn('exec', '/idle', '--', 'sh', '-c', command)).stdout;
   const leader = /^127\.\S+\s+leader\.mesos/;
 
   /** Mesos-DNS uses a new nameserver at once, and the running task soon has the cluster's servers in front of it. */
@@ -39,7 +39,7 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
     writeFileSync(join(place.folder, 'idle.json'), JSON.stringify(app));
     const config = join(place.folder, 'devcluster.yml');
     writeFileSync(config, 'samples: false\napps: [idle.json]\nnetwork: { aliases: { db: /idle, gone.test: /gone } }\n');
-    await place.json('up', '--config', config);
+    await place.spawn('up', '--config', config, '--json').json();
     withoutFile = await inTask('getent hosts leader.mesos');
   });
 
@@ -54,17 +54,17 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
 
   it('lets tasks resolve aliases, and says why one has no address', async () => {
     await expect.poll(() => inTask('getent hosts db')).toMatch(/^127\.\S+\s.*\bdb\b/);
-    const { stdout, stderr } = await place.run('dns', 'gone.test');
+    const { stdout, stderr } = await place.spawn('dns', 'gone.test');
     expect(stdout).toContain('NXDOMAIN');
     expect(stderr).toContain('gone.test is an alias of /gone, which has no running task');
   });
 
   it('answers SERVFAIL if no nameserver has a route, and else uses the one that has', async () => {
     network.setNameservers('2001:db8::53', '198.51.100.53');
-    const { stdout, stderr } = await place.run('dns', 'example.test');
+    const { stdout, stderr } = await place.spawn('dns', 'example.test');
     expect(stdout).toContain('SERVFAIL');
     expect(stderr).toContain('no usable answer from the nameservers in /etc/resolv.conf');
-    expect((await place.run('dns', 'zk-1.zk')).stderr).toContain("DC/OS' names need `platform: dcos`");
+    expect((await place.spawn('dns', 'zk-1.zk')).stderr).toContain("DC/OS' names need `platform: dcos`");
     network.setNameservers('2001:db8::53', '127.0.0.2');
     expect(await lookUp()).toContain('192.0.2.2');
   });
@@ -93,21 +93,21 @@ describe.skipIf(noNamespaces)('a cluster that was started offline, without a res
   });
 
   it('follows it in tasks that have outlived their agent', async () => {
-    await place.json('restart', 'mesos-agent');
+    await place.spawn('restart', 'mesos-agent', '--json').json();
     network.setNameservers('127.0.0.2');
     await expectNameserver('127.0.0.2', '192.0.2.2');
   });
 
   it('blames the nameserver if that is silent', async () => {
     network.setNameservers('127.0.0.4');
-    const { stderr } = await place.run('dns', 'example.test');
+    const { stderr } = await place.spawn('dns', 'example.test');
     expect(stderr).toContain('Mesos-DNS works, but got no answer from the nameservers in /etc/resolv.conf');
   });
 
   it("keeps a command's requests to the cluster from the proxy", async () => {
     const env = { HTTP_PROXY: 'http://127.0.0.1:9', no_proxy: '', NO_PROXY: 'corp.test' };
     const command = ['exec', 'node-1', '--', 'sh', '-c', 'echo "$MARATHON_URL $no_proxy"'];
-    const [url = '', hosts = ''] = (await place.start(command, env).ended).stdout.trim().split(' ');
+    const [url = '', hosts = ''] = (await place.with({ env }).spawn(...command)).stdout.trim().split(' ');
     expect(hosts.split(',')).toEqual(expect.arrayContaining(['corp.test', new URL(url).hostname]));
   });
 });

@@ -7,7 +7,6 @@ import { parse } from 'yaml';
 import { block, commandsOf } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
-import { callJson } from './in-process.ts';
 import { openReaderShell } from './reader-shell.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -51,8 +50,8 @@ it('README leads from a clone to a changed app, and back', { timeout: 240_000 },
   expect(outputOf('status')).toContain('node-3');
   expect(outputOf('eval')).toBe('');
 
-  await place.json('up');
-  expect(await place.query('apps')).toContainEqual(expect.objectContaining({ id: '/my-app' }));
+  await place.spawn('up', '--json').json();
+  expect(await place.run('apps', '--json').json()).toContainEqual(expect.objectContaining({ id: '/my-app' }));
   expect(follow(block('openAndDown'))('open')).toContain('http://');
   expect(place.leftovers()).toEqual([]);
 });
@@ -63,8 +62,8 @@ it("a team's onboarding script starts the cluster with its apps and secrets", { 
   await writeFile(join(workspace.folder, 'devcluster.yml'), block('teamConfig'));
   await writeFile(join(workspace.folder, 'setup.sh'), commandsOf(block('setupScript')).join('\n'));
   openReaderShell(workspace).replay(block('runSetup'));
-  expect(await workspace.query('apps')).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
-  expect(await workspace.query('secret', 'list')).toMatchObject([{ name: 'API_KEY' }]);
+  expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/hello', tasksHealthy: 1 }]);
+  expect(await workspace.run('secret', 'list', '--json').json()).toMatchObject([{ name: 'API_KEY' }]);
   expect(await readFile(join(workspace.folder, '.env.cluster'), 'utf8')).toMatch(/^MARATHON_URL=http:/m);
 });
 
@@ -74,9 +73,9 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   const save = (name: string, text: string) => writeFile(join(place.folder, name), text);
   const deployed = async (definition: string) => {
     await save('app.json', definition);
-    await callJson(place, 'deploy', join(place.folder, 'app.json'));
+    await place.run('deploy', join(place.folder, 'app.json'), '--json').json();
   };
-  const logsOf = async (id: string) => (await place.run('logs', id)).stdout;
+  const logsOf = async (id: string) => (await place.spawn('logs', id)).stdout;
 
   beforeAll(async () => {
     place = await createProject();
@@ -127,18 +126,18 @@ describe('in a project that has devcluster installed', { timeout: 120_000 }, () 
   it('removed data comes back from the trash', async () => {
     const container = { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] };
     await deployed(JSON.stringify({ id: '/shop/db', role: 'shop', cmd: 'exec sleep 1000', mem: 16, container }));
-    await place.run('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
-    await callJson(place, 'remove', '/shop/db', '--yes');
-    await expect.poll(async () => JSON.stringify(await place.query('trash', 'list'))).toContain('/shop/db');
+    await place.spawn('exec', '/shop/db', '--', 'sh', '-c', 'echo kept > data/file');
+    await place.run('remove', '/shop/db', '--yes', '--json').json();
+    await expect.poll(async () => JSON.stringify(await place.run('trash', 'list', '--json').json())).toContain('/shop/db');
     expect(shell.follow(block('trash'))('trash')).toContain('/shop/db');
-    expect((await place.run('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
+    expect((await place.spawn('exec', '/shop/db', '--', 'cat', 'data/file')).stdout).toBe('kept\n');
   });
 
   it('an app gets a secret as a variable and as a file', async () => {
     await save('.env', 'API_KEY=from-a-file\n');
     shell.follow(block('setSecrets'));
     await deployed(edited('{ "id": "/secretive", "cmd": "exec sleep 1000", "cpus": 0.1 }', block('useSecrets')));
-    const both = await place.run('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
+    const both = await place.spawn('exec', '/secretive', '--', 'sh', '-c', 'echo "$PASSWORD"; cat keys/db');
     expect(both.stdout).toBe(`${env.PASSWORD}\n${env.PASSWORD}`);
   });
 

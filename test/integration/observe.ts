@@ -20,13 +20,13 @@ export interface AppDocument {
 }
 
 /** What tests look at while a cluster changes. */
-export function observe({ query }: Workplace) {
-  const status = () => query<Status>('status');
-  const apps = <App extends { id: string } = AppDocument>() => query<App[]>('apps');
+export function observe({ run }: Workplace) {
+  const status = () => run('status', '--json').json<Status>();
+  const apps = <App extends { id: string } = AppDocument>() => run('apps', '--json').json<App[]>();
   return {
     status,
     apps,
-    variables: () => query<Record<string, string>>('env'),
+    variables: () => run('env', '--json').json<Record<string, string>>(),
     /** Pids of the node hosts. */
     async hosts(): Promise<number[]> {
       const services = (await status()).nodes.flatMap((node) => node.services);

@@ -20,7 +20,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
   afterAll(() => place.close());
 
   it('names all secrets that apps lack', async () => {
-    const { code, stderr } = await place.run('onboard', '--yes');
+    const { code, stderr } = await place.spawn('onboard', '--yes');
     expect(code).toBe(2);
     expect(stderr).toContain("there is no secret 'CONFIGURED'");
     expect(stderr).toContain("there is no secret 'UNCONFIGURED'");
@@ -34,7 +34,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     }
     await terminal.sees('logs /job -f');
     expect(await terminal.ended).toBe(0);
-    expect((await place.run('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
+    expect((await place.spawn('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
   });
 });
 
@@ -48,7 +48,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     return workplace;
   };
   const listApps = async (workplace: Workplace) =>
-    (await workplace.query<{ id: string }[]>('apps')).map(({ id }) => id);
+    (await workplace.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id);
 
   it('runs them if the user agrees, which is not the default', async () => {
     const workplace = await prepare();
@@ -63,7 +63,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
 
   it("doesn't run them with --yes", async () => {
     const workplace = await prepare();
-    await workplace.json('onboard', '--yes');
+    await workplace.spawn('onboard', '--yes', '--json').json();
     expect(await listApps(workplace)).toEqual(['/hello']);
   });
 });

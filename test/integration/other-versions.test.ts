@@ -3,28 +3,24 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { Build } from '../../src/support/build.ts';
-import { createWorkplace, type Workplace } from './devcluster.ts';
+import type { Workplace } from './devcluster.ts';
+import { it } from './fixture.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
-let place: Workplace;
-beforeEach(async () => {
-  place = await createWorkplace();
-});
-afterEach(() => place.close());
 
 /** This package as if its commit had been made earlier. @returns runs a command of it */
-async function olderDevcluster(): Promise<(...args: string[]) => Promise<string>> {
+async function olderDevcluster(workspace: Workplace): Promise<(...args: string[]) => Promise<string>> {
   // A path that URLs and shells read differently.
-  const folder = join(place.folder, "it's 100% older");
+  const folder = join(workspace.folder, "it's 100% older");
   for (const part of ['bin', 'dist', 'templates', 'package.json'])
     await cp(join(packageFolder, part), join(folder, part), { recursive: true });
   const stamp = join(folder, 'dist/build.json');
   const build = JSON.parse(await readFile(stamp, 'utf8')) as Build;
   await writeFile(stamp, JSON.stringify({ ...build, version: '0.0.9', time: build.time - 1, nodes: 'others' }));
   return async (...args) => {
-    const options = { cwd: place.folder, env: place.environment };
+    const options = { cwd: workspace.folder, env: workspace.environment };
     return (await promisify(execFile)(process.execPath, [join(folder, 'bin/devcluster.js'), ...args], options)).stdout;
   };
 }
@@ -33,17 +29,17 @@ interface Listed {
   tasks: { id: string; state: string }[];
 }
 
-test('an update renews the nodes while their tasks keep running, and the older version leaves them alone', async () => {
-  const older = await olderDevcluster();
+it('an update renews the nodes while their tasks keep running, and the older version leaves them alone', async ({ workspace }) => {
+  const older = await olderDevcluster(workspace);
   await older('up');
   const tasks = async () =>
-    (await place.query<Listed[]>('apps')).flatMap((app) => app.tasks.map(({ id }) => id)).sort();
+    (await workspace.run('apps', '--json').json<Listed[]>()).flatMap((app) => app.tasks.map(({ id }) => id)).sort();
   const before = await tasks();
   const warnings = async () =>
-    (await place.query<{ nodes: { warning?: string }[] }>('status')).nodes.map(({ warning }) => warning ?? '');
+    (await workspace.run('status', '--json').json<{ nodes: { warning?: string }[] }>()).nodes.map(({ warning }) => warning ?? '');
   for (const warning of await warnings()) expect(warning).toContain('it runs devcluster 0.0.9');
 
-  expect((await place.run('up')).stdout).toContain('is ready (changed)');
+  expect((await workspace.spawn('up')).stdout).toContain('is ready (changed)');
   expect(await warnings()).toEqual(['', '', '']);
   expect(await tasks()).toEqual(before);
 

@@ -38,11 +38,11 @@ async function workplace(options: { uid?: number } = {}, addresses?: string): Pr
 
 /** Runs `up` with the samples until they are healthy; @returns the status, and the output of `up`. */
 async function up(place: Workplace): Promise<{ status: Status; apps: App[]; said: string }> {
-  const result = await place.run('up');
+  const result = await place.spawn('up');
   expect(result.code, result.stderr).toBe(0);
-  const status = await place.query<Status>('status');
+  const status = await place.run('status', '--json').json<Status>();
   expect(status.state).toBe('running');
-  const apps = await place.query<App[]>('apps');
+  const apps = await place.run('apps', '--json').json<App[]>();
   for (const id of ['/samples/hello', '/samples/shop/web'])
     expect(apps.find((app) => app.id === id)?.tasksHealthy, id).toBeGreaterThan(0);
   for (const { id, tasks } of apps)
@@ -52,7 +52,7 @@ async function up(place: Workplace): Promise<{ status: Status; apps: App[]; said
 }
 
 async function expectNothingLeft(place: Workplace): Promise<void> {
-  expect((await place.run('down')).code).toBe(0);
+  expect((await place.spawn('down')).code).toBe(0);
   expect(place.leftovers()).toEqual([]);
   if (existsSync(place.stateHome)) expect(await readdir(place.stateHome)).toEqual([]);
 }
@@ -93,7 +93,7 @@ describe('nodes that share 127.0.0.1', () => {
     }
 
     await expectNothingLeft(shared);
-    expect((await own.query<Status>('status')).state).toBe('running');
+    expect((await own.run('status', '--json').json<Status>()).state).toBe('running');
     await expectNothingLeft(own);
   });
 });

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { block, findMissingLines } from '../support/manual.ts';
 import { copyProductionExample, expectProductionExampleRunning } from '../support/production-example.ts';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 import { openReaderShell } from './reader-shell.ts';
 
 describe('a project with production definitions', () => {
@@ -39,7 +38,7 @@ describe('a project with production definitions', () => {
   });
 
   it('is left with the one finding that only the user can solve', async () => {
-    expect(await callJson(workplace, 'diff', join(workplace.folder, 'marathon'))).toMatchObject({
+    expect(await workplace.run('diff', join(workplace.folder, 'marathon'), '--json').json()).toMatchObject({
       changed: false,
       findings: [{ kind: 'address', app: '/library/web', field: 'env.SMTP_HOST' }],
     });
@@ -47,7 +46,7 @@ describe('a project with production definitions', () => {
 
   it('gets all findings in a dry run, which still succeeds', async () => {
     const file = await save('large', { cpus: 99, requirePorts: true, ports: [7777], uris: ['/no/such/file'] });
-    const { code, stderr } = await call(workplace, 'deploy', '--dry-run', file);
+    const { code, stderr } = await workplace.run('deploy', '--dry-run', file);
     expect(code).toBe(0);
     expect(stderr).toContain('/large: cpus: it needs 99 cpus');
     expect(stderr).toContain('/large: ports: no node offers the host port 7777');
@@ -56,7 +55,7 @@ describe('a project with production definitions', () => {
 
   it('gets the findings beside the error of a definition that Marathon rejects', async () => {
     const file = await save('old', { constraints: [['hostname', 'UNIQUE', '']], cpus: 99 });
-    const { code, stderr } = await call(workplace, 'diff', file);
+    const { code, stderr } = await workplace.run('diff', file);
     expect(code).toBe(2);
     expect(stderr).toContain('UNIQUE does not accept a value');
     expect(stderr).toContain('it needs 99 cpus');
@@ -64,28 +63,28 @@ describe('a project with production definitions', () => {
 
   it("stops waiting for a constraint that no node satisfies, with a timeout's code, and leaves it queued", async () => {
     const file = await save('pinned', { constraints: [['tier', 'CLUSTER', 'blue']] });
-    const { code, stdout } = await call(workplace, 'deploy', file, '--timeout', '3600', '--json');
+    const { code, stdout } = await workplace.run('deploy', file, '--timeout', '3600', '--json');
     expect(code).toBe(7);
     expect(JSON.parse(stdout).error).toMatchObject({
       code: 'DEPLOYMENT_TIMEOUT',
       message: expect.stringContaining("can't succeed"),
       hint: expect.stringContaining('nodes[].attributes'),
     });
-    const { endpoints } = await workplace.query<{ endpoints: { marathon: string } }>('status');
+    const { endpoints } = await workplace.run('status', '--json').json<{ endpoints: { marathon: string } }>();
     const deployments = await (await fetch(`${endpoints.marathon}/v2/deployments`)).json();
     expect(deployments).toContainEqual(expect.objectContaining({ affectedApps: ['/pinned'] }));
   });
 
   it('stops waiting for more instances than a constraint allows', async () => {
-    await callJson(workplace, 'deploy', await save('spread', { constraints: [['rack', 'UNIQUE']] }));
-    const { code, stderr } = await call(workplace, 'scale', '/spread', '4', '--timeout', '3600');
+    await workplace.run('deploy', await save('spread', { constraints: [['rack', 'UNIQUE']] }), '--json').json();
+    const { code, stderr } = await workplace.run('scale', '/spread', '4', '--timeout', '3600');
     expect(code).toBe(7);
     expect(stderr).toContain('allows only 3 of its 4 instances');
   });
 
   it('is told of definitions in a subfolder that it has not named', async () => {
     await save('top', {});
-    const warningsOf = async (...paths: string[]) => (await workplace.run('init', '--from', ...paths)).stderr;
+    const warningsOf = async (...paths: string[]) => (await workplace.spawn('init', '--from', ...paths)).stderr;
     expect(await warningsOf('.')).toContain('count only if you name them: marathon\n');
     expect(await warningsOf('.', 'marathon')).not.toContain('subfolders');
   });
@@ -93,7 +92,7 @@ describe('a project with production definitions', () => {
   it('keeps its devcluster.yml, and is told what a further app needs', async () => {
     const before = await readConfig();
     const file = await save('extra', { requirePorts: true, ports: [31_400, 7777] });
-    const { code, stderr } = await workplace.run('init', '--from', file);
+    const { code, stderr } = await workplace.spawn('init', '--from', file);
     expect(code).toBe(6);
     expect(stderr).toContain('apps: [extra.json]\n\nnetwork:\n  fixedPorts:\n    - 7777 # for /extra\n');
     expect(await readConfig()).toBe(before);

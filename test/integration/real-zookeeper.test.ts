@@ -27,7 +27,7 @@ const app = { id: '/sleeper', cmd: 'exec sleep 1000', instances: 3, cpus: 0.1, m
 
 let place: Workplace;
 let observed: ReturnType<typeof observe>;
-const status = () => place.query<Status>('status');
+const status = () => place.run('status', '--json').json<Status>();
 
 const untilTasksRun = () =>
   until(observed.apps, (apps) => apps.find(({ id }) => id === app.id)?.tasksRunning === app.instances);
@@ -55,7 +55,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     observed = observe(place);
     await writeFile(join(place.folder, 'devcluster.yml'), configuration);
     await writeFile(join(place.folder, 'app.json'), JSON.stringify(app));
-    const result = await place.run('up');
+    const result = await place.spawn('up');
     expect(result.code, result.stderr).toBe(0);
   });
   afterAll(() => place?.close());
@@ -66,32 +66,32 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     const services = found.nodes.flatMap((node) => node.services);
     for (const { component, engine } of services) expect(engine).toBe(component === 'zookeeper' ? 'mesos' : 'embedded');
     expect(services.filter(({ component, leader }) => component === 'zookeeper' && leader)).toHaveLength(1);
-    expect((await place.run('deploy', 'app.json')).code).toBe(0);
+    expect((await place.spawn('deploy', 'app.json')).code).toBe(0);
     await untilTasksRun();
   });
 
   it('writes to the log of its service', async () => {
-    const { stdout } = await place.run('logs', 'node-1/zookeeper');
+    const { stdout } = await place.spawn('logs', 'node-1/zookeeper');
     expect(stdout).toContain('org.apache.zookeeper.server.quorum.QuorumPeerConfig');
   });
 
   it("can't be cut off from its peers: exit code 3", async () => {
-    const result = await place.run('node', 'partition', 'node-2', '--json');
+    const result = await place.spawn('node', 'partition', 'node-2', '--json');
     expect([result.code, JSON.parse(result.stdout).error.code]).toEqual([3, 'PARTITION_NOT_POSSIBLE']);
     expect((await status()).state).toBe('running');
   });
 
   it('is stopped and started with its node', async () => {
     const java = javaOf('node-3')!;
-    expect((await place.run('node', 'pause', 'node-3')).code).toBe(0);
+    expect((await place.spawn('node', 'pause', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).toBe('T');
-    expect((await place.run('node', 'resume', 'node-3')).code).toBe(0);
+    expect((await place.spawn('node', 'resume', 'node-3')).code).toBe(0);
     expect(readStat(java)?.state).not.toBe('T');
     await observed.statusUntil(({ state }) => state === 'running');
   });
 
   it('ends with its node, the others continue, and up repairs it', async () => {
-    expect((await place.run('node', 'kill', 'node-2')).code).toBe(0);
+    expect((await place.spawn('node', 'kill', 'node-2')).code).toBe(0);
     expect(javaOf('node-2')).toBeUndefined();
     const found = await observed.statusUntil(({ nodes }) =>
       ['zookeeper', 'mesos-master', 'marathon'].every((component) =>
@@ -99,7 +99,7 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
       ),
     );
     expect(found.state).toBe('degraded');
-    const result = await place.run('up');
+    const result = await place.spawn('up');
     expect(result.code, result.stderr).toBe(0);
     expect(javaOf('node-2')).toBeDefined();
     await untilTasksRun();
@@ -115,29 +115,29 @@ describe.skipIf(none)('the real ZooKeeper under embedded servers', () => {
     const java = javaOf('node-1')!;
     process.kill(await hostOf('node-1'), 'SIGKILL');
     expect(identify(java)).toBeDefined();
-    const result = await place.run('up');
+    const result = await place.spawn('up');
     expect(result.code, result.stderr).toBe(0);
     expect(identify(java)).toBeUndefined();
     expect((await status()).state).toBe('running');
   });
 
   it('keeps its data while the cluster is stopped', async () => {
-    expect((await place.run('stop')).code).toBe(0);
+    expect((await place.spawn('stop')).code).toBe(0);
     expect(javaOf('node-1')).toBeUndefined();
-    expect((await place.run('start')).code).toBe(0);
+    expect((await place.spawn('start')).code).toBe(0);
     await untilTasksRun();
   });
 
   it("can't be replaced by another server in an existing cluster: exit code 6", async () => {
     await writeFile(join(place.folder, 'devcluster.yml'), 'version: 1\nsamples: false\n');
-    const other = await place.run('up', '--json');
+    const other = await place.spawn('up', '--json');
     await writeFile(join(place.folder, 'devcluster.yml'), configuration);
     expect([other.code, JSON.parse(other.stdout).error.code]).toEqual([6, 'CLUSTER_DIFFERS']);
   });
 
   it('leaves nothing behind after down, even if a host was killed before', async () => {
     process.kill(await hostOf('node-2'), 'SIGKILL');
-    expect((await place.run('down')).code).toBe(0);
+    expect((await place.spawn('down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
   });
 });
@@ -147,12 +147,12 @@ describe('where there is no Java', () => {
     const bare = await createWorkplace();
     try {
       await writeFile(join(bare.folder, 'devcluster.yml'), configuration);
-      const result = await bare.start(['up', '--json'], { PATH: '/nowhere', JAVA_HOME: '' }).ended;
+      const result = await bare.with({ env: { PATH: '/nowhere', JAVA_HOME: '' } }).spawn('up', '--json');
       const { error } = JSON.parse(result.stdout);
       expect([result.code, error.code]).toEqual([3, 'ZOOKEEPER_MISSING']);
       expect(error.message).toContain("no 'java'");
       expect(error.hint).toContain('ZOOKEEPER_HOME');
-      expect(JSON.parse((await bare.run('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
+      expect(JSON.parse((await bare.spawn('status', '--json')).stdout)).toMatchObject({ state: 'absent' });
     } finally {
       await bare.close();
     }

@@ -33,7 +33,7 @@ describe('programs for a release find the exit codes and JSON fields of its comm
     const place = await createWorkplace();
     try {
       const run = (args: string[], input: string) =>
-        place.start(args, {}, args[0] === 'secret' ? input : undefined).ended;
+        place.with({ input: args[0] === 'secret' ? input : undefined }).spawn(...args);
       now = await shapesOfOutputs({ folder: place.folder, run });
     } finally {
       await place.close();

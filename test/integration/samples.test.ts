@@ -4,7 +4,6 @@ import { readdir } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createWorkplace, type Workplace } from './devcluster.ts';
-import { call } from './in-process.ts';
 
 interface Status {
   state: string;
@@ -31,10 +30,10 @@ describe('up, with the sample apps, and down', () => {
 
   beforeAll(async () => {
     place = await createWorkplace();
-    const result = await place.run('up');
+    const result = await place.spawn('up');
     expect(result.code, result.stderr).toBe(0);
-    status = await place.json<Status>('status');
-    apps = new Map((await place.json<AppDocument[]>('apps')).map((app) => [app.id, app]));
+    status = await place.spawn('status', '--json').json<Status>();
+    apps = new Map((await place.spawn('apps', '--json').json<AppDocument[]>()).map((app) => [app.id, app]));
   });
   afterAll(() => place.close());
 
@@ -92,19 +91,19 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('has a worker that logs a line a second', async () => {
-    const { stdout, code } = await place.run('logs', 'app:/samples/worker', '--tail', '5');
+    const { stdout, code } = await place.spawn('logs', 'app:/samples/worker', '--tail', '5');
     expect(code).toBe(0);
     expect(stdout).toMatch(/worker did job \d+/);
   });
 
   it('logs no health checks', async () => {
-    const { stdout } = await place.run('logs', 'app:/samples/hello');
+    const { stdout } = await place.spawn('logs', 'app:/samples/hello');
     expect(stdout).toContain('listening on');
     expect(stdout).not.toContain('/health');
   });
 
   it('prints the environment for scripts', async () => {
-    const { stdout } = await call(place, 'env');
+    const { stdout } = await place.run('env');
     for (const name of [
       'DEVCLUSTER_NAME',
       'MARATHON_URL',
@@ -118,9 +117,9 @@ describe('up, with the sample apps, and down', () => {
   });
 
   it('a second up changes nothing', async () => {
-    const before = (await place.query<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid));
-    expect((await call(place, 'up')).code).toBe(0);
-    expect((await place.query<Status>('status')).nodes.map((node) => node.services.map(({ pid }) => pid))).toEqual(
+    const before = (await place.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid));
+    expect((await place.run('up')).code).toBe(0);
+    expect((await place.run('status', '--json').json<Status>()).nodes.map((node) => node.services.map(({ pid }) => pid))).toEqual(
       before,
     );
   });
@@ -132,13 +131,13 @@ describe('up, with the sample apps, and down', () => {
     const tasks = [...apps.values()].flatMap((app) =>
       app.tasks.flatMap(({ host, ports: [port] }) => (port ? [{ host, port }] : [])),
     );
-    expect((await place.run('down')).code).toBe(0);
+    expect((await place.spawn('down')).code).toBe(0);
     expect(place.leftovers()).toEqual([]);
     for (const address of [...ports, ...tasks]) expect(await answers(address), JSON.stringify(address)).toBe(false);
     const folder = `${place.stateHome}/devcluster`;
     expect(existsSync(folder) ? (await readdir(folder)).filter((name) => name === place.cluster) : []).toEqual([]);
-    expect((await call(place, 'down')).code).toBe(0);
-    const absent = await call(place, 'status', '--json');
+    expect((await place.run('down')).code).toBe(0);
+    const absent = await place.run('status', '--json');
     expect([absent.code, JSON.parse(absent.stdout).state]).toEqual([5, 'absent']);
   });
 });

@@ -15,7 +15,6 @@ import { silentProgress } from '../../src/support/progress.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { bin, createWorkplace, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
 
 let place: Workplace;
@@ -40,7 +39,7 @@ describe('other data', () => {
   const config = { samples: false, nodes: [{ control: true }, { control: false }] };
   beforeAll(async () => {
     await write('devcluster.yml', config);
-    await callJson(place, 'up');
+    await place.run('up', '--json').json();
   });
 
   /** Writes a word of its own into both of its volumes, unless they have one. */
@@ -104,34 +103,34 @@ describe('other data', () => {
 
   test('a restore of several instances and volumes to another node survives an interrupt after every change', async () => {
     await write('pod.json', pod('node-1'));
-    await callJson(place, 'deploy', 'pod.json');
+    await place.run('deploy', 'pod.json', '--json').json();
     const words = await wordsOn(0);
-    await callJson(place, 'remove', '/pods/pair');
+    await place.run('remove', '/pods/pair', '--json').json();
     await write('pod.json', pod('node-2'));
-    await callJson(place, 'deploy', 'pod.json');
-    expect((await call(place, 'trash', 'empty', '')).code).toBe(2);
+    await place.run('deploy', 'pod.json', '--json').json();
+    expect((await place.run('trash', 'empty', '')).code).toBe(2);
     let changes = 1;
     for (; changes <= 4; changes++) await restoreUntil(changes);
-    expect((await call(place, 'trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
+    expect((await place.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
     while (!(await restoreUntil(changes))) changes++;
     expect(changes).toBeGreaterThan(8);
     expect(await wordsOn(1)).toEqual(words);
-    expect(await place.json('trash', 'list', '/pods')).toMatchObject({
+    expect(await place.spawn('trash', 'list', '/pods', '--json').json()).toMatchObject({
       removals: [{ reason: 'replaced', nodes: ['node-2'], state: 'complete' }],
     });
   });
 
   test('data on a node that is down stays in the trash, also through `down --keep-data`, until it is restored', async () => {
     const words = await wordsOn(1);
-    await callJson(place, 'remove', '/pods');
-    await callJson(place, 'trash');
-    await callJson(place, 'node', 'kill', 'node-2');
-    const refused = await call(place, 'trash', 'restore', '/pods/pair');
+    await place.run('remove', '/pods', '--json').json();
+    await place.run('trash', '--json').json();
+    await place.run('node', 'kill', 'node-2', '--json').json();
+    const refused = await place.run('trash', 'restore', '/pods/pair');
     expect([refused.code, refused.stderr]).toEqual([3, expect.stringContaining('needs node-2')]);
     await write('devcluster.yml', { ...config, components: { console: false } });
-    await follow(place, await call(place, 'up'), /^down --keep-data/);
+    await follow(place, await place.run('up'), /^down --keep-data/);
     await follow(place, refused, /^up$/);
-    await callJson(place, 'trash', 'restore', '/pods/pair');
+    await place.run('trash', 'restore', '/pods/pair', '--json').json();
     expect(await wordsOn(1)).toEqual(words);
   });
 
@@ -140,12 +139,12 @@ describe('other data', () => {
     const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
     const entry = { id: 'notes', role: 'catalog', mem: 16, backoffSeconds: 0, container: { type: 'MESOS', volumes } };
     await write('notes/marathon.json', { ...entry, cmd: 'echo row >> data/rows; exec sleep 100000' });
-    await callJson(place, 'catalog', 'add', './notes');
+    await place.run('catalog', 'add', './notes', '--json').json();
     await write('notes/marathon.json', { ...entry, cmd: 'exit 1' });
-    const failed = await call(place, 'catalog', 'add', './notes');
+    const failed = await place.run('catalog', 'add', './notes');
     expect(failed.stderr).not.toContain('remove');
     await follow(place, failed, /^rollback/);
-    expect((await place.run('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    expect((await place.spawn('exec', '/catalog/notes', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   test('an app that runs from its folder is restored with the label of the files that are there now', async () => {
@@ -162,10 +161,10 @@ describe('other data', () => {
     await write('site/marathon.json', { id: '/site/app', role: 'site', mem: 16, cmd, container });
     git('init', '-q');
     await commit(1);
-    await callJson(place, 'deploy', 'site/marathon.json');
-    await callJson(place, 'remove', '/site/app');
+    await place.run('deploy', 'site/marathon.json', '--json').json();
+    await place.run('remove', '/site/app', '--json').json();
     await commit(2);
-    expect((await call(place, 'trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
+    expect((await place.run('trash', 'restore', '/site/app')).stderr).toContain("not at that version's");
     const { labels } = await (await open(new AbortController().signal)).destination.marathon.app('/site/app');
     expect(Object.values(labels ?? {}).join()).toContain(git('rev-parse', 'HEAD').toString().slice(0, 7));
   });
@@ -186,14 +185,14 @@ describe('other data', () => {
 
   test('an app with an empty volume is restored on its node, and `rollback` skips the steps of that', async () => {
     await keeper('/keep/empty', 'true');
-    await callJson(place, 'deploy', 'keeper.json');
+    await place.run('deploy', 'keeper.json', '--json').json();
     const marathon = await readMarathon();
     const hostOf = async () => (await marathon.app('/keep/empty')).tasks?.[0]?.host;
     const host = await hostOf();
-    await callJson(place, 'update', '/keep/empty', '--set', 'env.V=2');
-    const restored = await follow(place, await call(place, 'remove', '/keep/empty'), /^trash restore/);
+    await place.run('update', '/keep/empty', '--set', 'env.V=2', '--json').json();
+    const restored = await follow(place, await place.run('remove', '/keep/empty'), /^trash restore/);
     expect([await hostOf(), restored.stderr]).toEqual([host, expect.not.stringContaining('has moved')]);
-    await call(place, 'rollback', '/keep/empty');
+    await place.run('rollback', '/keep/empty');
     expect((await marathon.app('/keep/empty')).instances).toBe(1);
   });
 
@@ -207,12 +206,12 @@ describe('other data', () => {
       return { size, isSparse: blocks < 1000, mtimeMs };
     };
     await keeper('/keep/sparse', 'dd if=/dev/null of=data/sparse bs=1048576 seek=20', on('node-1'));
-    await callJson(place, 'deploy', 'keeper.json');
+    await place.run('deploy', 'keeper.json', '--json').json();
     const before = await inspect(0);
-    await callJson(place, 'remove', '/keep/sparse');
+    await place.run('remove', '/keep/sparse', '--json').json();
     await keeper('/keep/sparse', 'true', on('node-2'));
-    await callJson(place, 'deploy', 'keeper.json');
-    const { stderr } = await call(place, 'trash', 'restore', '/keep/sparse');
+    await place.run('deploy', 'keeper.json', '--json').json();
+    const { stderr } = await place.run('trash', 'restore', '/keep/sparse');
     // Only GNU tar is told to keep fractions of seconds.
     expect(await inspect(1)).toMatchObject(process.platform === 'linux' ? before : { size: before.size });
     expect(stderr).toContain('has moved to node-2, so its address changes');
@@ -220,11 +219,11 @@ describe('other data', () => {
 
   test('the hint for a volume that an app no longer has protects the data from eviction, and brings it back', async () => {
     await keeper('/keep/renamed', 'echo row >> data/rows');
-    await callJson(place, 'deploy', 'keeper.json');
-    await callJson(place, 'remove', '/keep/renamed');
+    await place.run('deploy', 'keeper.json', '--json').json();
+    await place.run('remove', '/keep/renamed', '--json').json();
     await keeper('/keep/renamed', 'echo row >> db/rows', {}, 'db');
-    await callJson(place, 'deploy', 'keeper.json');
-    const refused = await call(place, 'trash', 'restore', '/keep/renamed');
+    await place.run('deploy', 'keeper.json', '--json').json();
+    const refused = await place.run('trash', 'restore', '/keep/renamed');
     const { signal } = new AbortController();
     const trashes = await readTrashes((await open(signal)).destination.cluster.plan, signal);
     const wanted = trashes.flatMap(({ entries }) => entries).filter(({ volume }) => volume.startsWith('keep_renamed'));
@@ -232,32 +231,32 @@ describe('other data', () => {
     expect(surplusOf(wanted, { maxAgeMs: 0, maxBytes: 0 }, Date.now() + 3_600_000)).toEqual([]);
     await follow(place, refused, /^remove/);
     await follow(place, refused, /^trash restore/);
-    expect((await place.run('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+    expect((await place.spawn('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
 
   test.skipIf(skipped(!noTerminal(), "`down`'s warning", noTerminal() ?? ''))(
     '`down` in a terminal names the data, also of a stopped node, and Ctrl-C keeps it',
     async () => {
       await keeper('/keep/live', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-2']] });
-      await callJson(place, 'deploy', 'keeper.json');
-      await callJson(place, 'stop', 'node-2');
+      await place.run('deploy', 'keeper.json', '--json').json();
+      await place.run('stop', 'node-2', '--json').json();
       const terminal = openTerminal([process.execPath, bin, 'down'], { cwd: place.folder, env: place.environment });
       await terminal.sees('add --keep-data');
       terminal.type('\x03');
       expect(await terminal.ended).toBe(130);
       expect(terminal.shown).toMatch(/persistent volumes of .*\/keep\/live.*, and the trash with the data of \//);
-      await callJson(place, 'start', 'node-2');
+      await place.run('start', 'node-2', '--json').json();
     },
   );
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
-    await callJson(place, 'remove', '/pods');
-    await callJson(place, 'trash');
-    await callJson(place, 'node', 'kill', 'node-2');
-    expect((await call(place, 'trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
-    expect((await place.run('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
+    await place.run('remove', '/pods', '--json').json();
+    await place.run('trash', '--json').json();
+    await place.run('node', 'kill', 'node-2', '--json').json();
+    expect((await place.run('trash', 'restore', '/unknown')).stderr).toContain('not all nodes could be asked');
+    expect((await place.spawn('trash', 'empty')).stdout).toMatch(/^Deleted from the trash: .*\/pods\/pair/);
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
     for (const { site } of nodes) expect(await readdir(join(site.dataDir, 'mesos-agent/trash'))).toEqual([]);
-    expect((await call(place, 'down')).stdout).toContain('Its data is deleted.');
+    expect((await place.run('down')).stdout).toContain('Its data is deleted.');
   });
 });

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createWorkplace, type Result, type Workplace } from './devcluster.ts';
-import { call, callJson } from './in-process.ts';
+import { createWorkplace, type Workplace } from './devcluster.ts';
+import type { Result } from './shell.ts';
 import { observe } from './observe.ts';
 
 /** Commands that wait, while something happens to their cluster. */
@@ -11,13 +11,13 @@ let place: Workplace;
 
 beforeAll(async () => {
   place = await createWorkplace();
-  await callJson(place, 'up', '--no-samples');
+  await place.run('up', '--no-samples', '--json').json();
 });
 afterAll(() => place.close());
 
 /** Starts a command, and waits until it has written something. */
 async function begin(text: string, ...args: string[]): Promise<Promise<Result>[]> {
-  const { child, ended } = place.start(args);
+  const { child, ended } = place.spawn(...args);
   const seen = new Promise<void>((resolve) => {
     let written = '';
     for (const stream of [child.stdout, child.stderr])
@@ -43,25 +43,25 @@ it('a deployment is done although the Marathon that led hangs', async () => {
   const file = await define('patient', { cmd: 'exec sleep 1000', healthChecks });
   const leading = await observe(place).leader('marathon');
   const [deploying] = await begin(': running', 'deploy', file);
-  expect((await place.run('node', 'pause', leading)).code).toBe(0);
+  expect((await place.spawn('node', 'pause', leading)).code).toBe(0);
   await writeFile(flag, '');
   const result = await deploying!;
   expect(result.code, result.stderr).toBe(0);
-  expect((await place.run('node', 'resume', leading)).code).toBe(0);
+  expect((await place.spawn('node', 'resume', leading)).code).toBe(0);
   await observe(place).statusUntil(({ state }) => state === 'running');
-  await callJson(place, 'remove', '/patient');
+  await place.run('remove', '/patient', '--json').json();
 });
 
 it('a job goes on when agents restart, and ends when its cluster does', async () => {
   const flag = join(place.folder, 'go-on');
   const script = `echo began; until test -e ${flag}; do sleep 0.1; done; echo ended; exit 3`;
   const [job] = await begin('began', 'job', 'run', '--', 'sh', '-c', script);
-  expect((await call(place, 'restart', 'mesos-agent')).code).toBe(0);
+  expect((await place.run('restart', 'mesos-agent')).code).toBe(0);
   await writeFile(flag, '');
   expect(await job).toMatchObject({ code: 3, stdout: 'began\nended\n' });
 
   const [other] = await begin('began', 'job', 'run', '--', 'sh', '-c', 'echo began; sleep 1000');
-  expect((await call(place, 'restart')).code).toBe(0);
+  expect((await place.run('restart')).code).toBe(0);
   expect(await other).toMatchObject({ code: 7, stderr: expect.stringContaining('its node was stopped') });
 });
 
@@ -79,7 +79,7 @@ it('nothing waits for a cluster that is removed', async () => {
     ...(await begin(': running', 'deploy', ill)),
     ...(await begin(place.cluster, 'status', '--watch')),
   ];
-  expect((await call(place, 'down')).code).toBe(0);
+  expect((await place.run('down')).code).toBe(0);
   for (const { code, stderr } of await Promise.all(waiting))
     expect([code, stderr]).toEqual([5, expect.stringContaining(`The cluster '${place.cluster}' was removed`)]);
   expect(place.leftovers()).toEqual([]);

@@ -44,7 +44,7 @@ afterAll(async () => {
 async function generate(definitions: readonly { id: string }[]) {
   const files = definitions.map(({ id }) => join(place.folder, `${nameOf(id)}.json`));
   await Promise.all(files.map((file, i) => writeFile(file, JSON.stringify(definitions[i]))));
-  const { code, stdout, stderr } = await place.run('generate', 'kubernetes', ...files);
+  const { code, stdout, stderr } = await place.spawn('generate', 'kubernetes', ...files);
   expect(code, stderr).toBe(0);
   return { files, manifests: stdout, warnings: stderr.split('\n') };
 }
@@ -63,12 +63,12 @@ function reportOf(read: () => Promise<string>): Promise<Record<string, string>> 
 
 /** `deploy` has waited until it was ready, and would have failed if it crashed. */
 async function onMesos({ definition: { id, constraints }, port, upstream }: Case): Promise<Seen> {
-  const logs = async (...options: string[]) => (await place.run('logs', id, ...options)).stdout;
+  const logs = async (...options: string[]) => (await place.spawn('logs', id, ...options)).stdout;
   const report = await reportOf(logs);
   const url = `http://${report.HOST}:${port ?? report.PORT0 ?? report.EP_HOST_WEB}`;
   const answer = await fetch(url).then((reply) => reply.text(), String);
   const hosts = constraints ? (await logs()).match(/report:.*/g)?.map((line) => readReport(line)?.HOST) : undefined;
-  await place.json('scale', id, '0');
+  await place.spawn('scale', id, '0', '--json').json();
   return {
     ...report,
     ready: true,
@@ -128,11 +128,11 @@ describe('on Mesos and on Kubernetes', () => {
     // As a warning asks.
     expect(warnings.join()).toContain('kubectl create configmap fetched-app-conf --from-file=file=');
     await kubectl(['create', 'configmap', 'fetched-app-conf', '--from-literal=file=fetched']);
-    await place.json('up');
+    await place.spawn('up', '--json').json();
     const isPod = (_: string, i: number) => cases[i]?.definition.containers !== undefined;
-    await place.json('deploy', ...generated.files.filter((file, i) => !isPod(file, i)));
+    await place.spawn('deploy', ...generated.files.filter((file, i) => !isPod(file, i)), '--json').json();
     // `deploy` would wait for all of a pod's containers to run.
-    await place.json('deploy', '--no-wait', ...generated.files.filter(isPod));
+    await place.spawn('deploy', '--no-wait', ...generated.files.filter(isPod), '--json').json();
     await apply(generated.manifests);
     await kubectl(['wait', '--for=condition=Ready', 'pod/client', '--timeout=120s']);
   });

@@ -84,7 +84,7 @@ const freezing =
 export const leaderChanges = {
   'the leaders stay': async () => async () => {},
   async 'Marathon abdicates'(user) {
-    const { MARATHON_URL } = await user.place.json<Record<string, string>>('env');
+    const { MARATHON_URL } = await user.place.spawn('env', '--json').json<Record<string, string>>();
     // Without file descriptors it can't be asked.
     return () => user.request('DELETE', `${MARATHON_URL}/v2/leader`).catch(() => {});
   },

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { processesNaming } from '../integration/devcluster.ts';
-import { callJson } from '../integration/in-process.ts';
 import { deploy, kinds } from './apps.ts';
 import { addEntry } from './catalog.ts';
 import { joinNetwork } from './conditions.ts';
@@ -15,7 +14,7 @@ import { createUser, type Machine, type User } from './user.ts';
 const inProcess = (user: User): User => ({
   ...user,
   async does(...args) {
-    const result = await callJson(user.place, ...args, '--timeout', '900');
+    const result = await user.place.run(...args, '--timeout', '900', '--json').json();
     return { code: 0, stdout: JSON.stringify(result), stderr: '' };
   },
 });

@@ -15,7 +15,7 @@ export const runningJob: fc.Arbitrary<Step> = fc.integer({ min: 0, max: 3 }).map
 /** Runs a job whose node may be lost meanwhile. It ends all the same, and says so. */
 export async function runEndangeredJob(known: Known, user: User): Promise<void> {
   const text = `job ${++known.changes}`;
-  const { code, stdout, stderr } = await user.place.run('job', 'run', '--', 'sh', '-c', `sleep 2; echo ${text}`);
+  const { code, stdout, stderr } = await user.place.spawn('job', 'run', '--', 'sh', '-c', `sleep 2; echo ${text}`);
   const isLost = code === 7 && /its node|job's node/.test(stderr);
   if (!isLost && (code !== 0 || stdout !== `${text}\n`))
     throw new Error(`a job ended with ${code}: ${stdout}${stderr}`);

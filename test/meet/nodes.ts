@@ -105,7 +105,7 @@ export const interrupting: fc.Arbitrary<Step> = fc
   .record({ command: fc.constantFrom('up', 'start', 'restart', 'stop'), afterMs: fc.integer({ min: 100, max: 3000 }) })
   .map(({ command, afterMs }) =>
     step(`Ctrl-C ${afterMs} ms after ${command}, and up`, always, async (known, user) => {
-      const { child, ended } = user.place.start([command]);
+      const { child, ended } = user.place.spawn(command);
       await Promise.race([ended, sleep(afterMs)]);
       child.kill('SIGINT');
       await ended;

@@ -51,7 +51,7 @@ async function rollBack(known: Known, user: User, change: (typeof changes)[numbe
   const { stderr } = await user.does('rollback', id, '--timeout', '900');
   const reported = /back to (\S+Z)/.exec(stderr)?.[1];
   const { env } = await user.asks<AppJson>('MARATHON_URL', `/v2/apps${id}/versions/${reported}`);
-  const [current] = await user.place.query<{ commit: string }[]>('history', id);
+  const [current] = await user.place.run('history', id, '--json').json<{ commit: string }[]>();
   const { stdout: answer } = await user.does('exec', id, '--', 'cat', 'answer');
   expect(answer.trim(), 'the answer of the reported version').toBe(`${git('show', `${current?.commit}:code`)} one`);
   expect(env?.WORD).toBe('one');

@@ -11,7 +11,7 @@ interface Removal {
 }
 
 async function listed(user: User): Promise<Removal[]> {
-  return (await user.place.query<{ removals: Removal[] }>('trash')).removals;
+  return (await user.place.run('trash', '--json').json<{ removals: Removal[] }>()).removals;
 }
 
 /** Forgets an app that was removed, or whose data was replaced, and expects that data in the trash from now on. */

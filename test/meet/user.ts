@@ -1,6 +1,7 @@
 import type { Component } from '../../src/protocols/components.ts';
 import { sleep } from '../../src/support/retry.ts';
-import { createWorkplace, type Result, type Workplace } from '../integration/devcluster.ts';
+import { createWorkplace, type Workplace } from '../integration/devcluster.ts';
+import type { Result } from '../integration/shell.ts';
 import { observe, type Status } from '../integration/observe.ts';
 import { createLaptop, type Laptop } from './laptop.ts';
 import { findTaskWithoutProcess } from './processes.ts';
@@ -68,13 +69,13 @@ export async function createUser(machine: Machine): Promise<User> {
       return result;
     },
     async fails(code, ...args) {
-      const result = await place.run(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
+      const result = await place.spawn(...args, ...(patient.has(args[0]) ? ['--timeout', '900'] : []));
       services = undefined;
       if (result.code === code) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with ${result.code}\n${result.stdout}${result.stderr}`);
     },
     async tries(...args) {
-      const result = await place.run(...args);
+      const result = await place.spawn(...args);
       services = undefined;
       if (!/^\s+at .*:\d+:\d+\)?$/m.test(result.stderr)) return result;
       throw new Error(`devcluster ${args.join(' ')} ended with a stack trace\n${result.stderr}`);

@@ -18,17 +18,17 @@ export async function copyProductionExample(workplace: Workplace): Promise<void>
 /** Runs examples/production as its README says, and checks that all apps run from unchanged files. */
 export async function runProductionExample(workplace: Workplace): Promise<void> {
   await copyProductionExample(workplace);
-  const init = await workplace.run('init', '--from', 'marathon');
+  const init = await workplace.spawn('init', '--from', 'marathon');
   expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
   expect(init.stderr).toContain('mail.example.com leads out of the cluster, perhaps to production');
   expect(init.stderr).toContain('devcluster.yml has commented examples');
-  await workplace.json('up');
+  await workplace.spawn('up', '--json').json();
   await expectProductionExampleRunning(workplace);
 }
 
 /** Checks that all apps of examples/production run from unchanged files. */
 export async function expectProductionExampleRunning(workplace: Workplace): Promise<void> {
-  const apps = await workplace.query<{ id: string; instances: number; tasksHealthy: number }[]>('apps');
+  const apps = await workplace.run('apps', '--json').json<{ id: string; instances: number; tasksHealthy: number }[]>();
   expect(apps.map(({ id, instances, tasksHealthy }) => `${id} ${tasksHealthy}/${instances}`).sort()).toEqual([
     '/library/api 1/1',
     '/library/store 1/1',

@@ -1,0 +1,109 @@
+// The two ways in which tests run a command: in the test's process, or as a process of its own.
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+import { fileURLToPath } from 'node:url';
+import { runInProcess } from './in-process.ts';
+
+/** The command as users run it. */
+export const bin = fileURLToPath(new URL('../../bin/devcluster.js', import.meta.url));
+
+export interface Result {
+  code: number;
+  stdout: string;
+  stderr: string;
+}
+
+/** A running command. Await it for its result, whatever the exit code. */
+export interface Command extends Promise<Result> {
+  /** Parses the output of `--json`. Fails the test with all output if the exit code isn't 0. */
+  json<T = Record<string, never>>(): Promise<T>;
+}
+
+export interface SpawnedCommand extends Command {
+  /** The process, for a test that signals it or reads its output while it runs. */
+  readonly child: ChildProcess;
+  readonly ended: Promise<Result>;
+}
+
+export interface Shell {
+  /**
+   * Runs a command in the test's process, which is much quicker than starting one. A workspace with its own user,
+   * namespace, Node.js or package spawns it instead.
+   */
+  run(...args: string[]): Command;
+  /**
+   * Starts a command as a process. Commands that use standard streams or signals need this: `exec`, `job`, `run`, `logs`
+   * of tasks, and whatever goes on until Ctrl-C.
+   */
+  spawn(...args: string[]): SpawnedCommand;
+  /** Returns a shell with another folder, further variables, or standard input for spawned commands. */
+  with(changes: { folder?: string; env?: Record<string, string>; input?: string | undefined }): Shell;
+}
+
+interface ShellOptions {
+  folder: string;
+  environment: Readonly<Record<string, string | undefined>>;
+  input?: string | undefined;
+  uid?: number | undefined;
+  /** The words before a spawned command's arguments; by default this Node.js and `bin`. */
+  commandLine?(): string[];
+  needsProcess?: boolean;
+  beforeSpawn?(): void;
+  /** Is awaited before a spawned command that may remove containers, and with them their logs. */
+  beforeRemoval?: (() => Promise<void>) | undefined;
+}
+
+export function createShell(options: ShellOptions): Shell {
+  return {
+    run: (...args) => (options.needsProcess ? spawnCommand(options, args) : addJson(runInProcess(options, args), args)),
+    spawn: (...args) => spawnCommand(options, args),
+    with: ({ env, ...changes }) => createShell({ ...options, ...changes, environment: { ...options.environment, ...env } }),
+  };
+}
+
+function addJson(ended: Promise<Result>, args: readonly string[]): Command {
+  const json = async () => {
+    const { code, stdout, stderr } = await ended;
+    if (code !== 0) throw new Error(`devcluster ${args.join(' ')} ended with ${code}\n${stdout}\n${stderr}`);
+    return JSON.parse(stdout);
+  };
+  return Object.assign(ended, { json });
+}
+
+function spawnCommand(options: ShellOptions, args: readonly string[]): SpawnedCommand {
+  let started: ReturnType<typeof startProcess> | undefined;
+  const start = () => (started ??= startProcess(options, args));
+  const mayRemove = args.some((word) => ['down', 'prune', 'up'].includes(word));
+  const ended = mayRemove && options.beforeRemoval ? options.beforeRemoval().then(() => start().ended) : start().ended;
+  // A test that asks for the process gets it at once, without waiting for `beforeRemoval`.
+  const members = { child: { get: () => start().child }, ended: { value: ended } };
+  return Object.defineProperties(addJson(ended, args), members) as SpawnedCommand;
+}
+
+function startProcess({ folder, environment, input, uid, commandLine, beforeSpawn }: ShellOptions, args: readonly string[]) {
+  beforeSpawn?.();
+  const [program, ...before] = commandLine?.() ?? [process.execPath, bin];
+  const child = spawn(program!, [...before, ...args], {
+    cwd: folder,
+    env: environment,
+    stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
+    ...(uid === undefined ? {} : { uid, gid: uid }),
+  });
+  let stdout = '';
+  let stderr = '';
+  child.stdin?.end(input);
+  child.stdout?.on('data', (chunk) => {
+    stdout += chunk;
+  });
+  child.stderr?.on('data', (chunk) => {
+    stderr += chunk;
+  });
+  const ended = once(child, 'close').then(([code, signal]) => ({
+    // A command that a signal has ended gets the exit code that a shell would report.
+    code: (code as number | null) ?? 128 + constants.signals[signal as NodeJS.Signals],
+    stdout,
+    stderr,
+  }));
+  return { child, ended };
+}
